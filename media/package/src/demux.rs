@@ -25,6 +25,7 @@ const FRAME_BYTES_MAX: u32 = 4 << 20;
 pub struct Demuxer {
     /// `None`: the index is read.
     indexer: Option<Indexer>,
+    file_bytes: u64,
     cursors: Vec<TrackCursor>,
     /// How much later everything is presented: a stream shows no frame before it is decoded.
     lead: Time,
@@ -42,7 +43,7 @@ impl Demuxer {
     #[must_use]
     pub fn open(file_bytes: u64) -> Box<dyn FileDemuxer> {
         let indexer = Some(Indexer::new(file_bytes).with_samples_max(SAMPLES_MAX));
-        Box::new(Self { indexer, cursors: Vec::new(), lead: Time(0) })
+        Box::new(Self { indexer, file_bytes, cursors: Vec::new(), lead: Time(0) })
     }
 
     /// Chooses the tracks, and appends their configurations.
@@ -53,6 +54,11 @@ impl Demuxer {
             }
             if track.samples.iter().any(|sample| sample.bytes > FRAME_BYTES_MAX) {
                 return Err(PackageError::TooLarge("the size of a frame").into());
+            }
+            // Frames that overlap would make a flood of a small file.
+            let bytes: u64 = track.samples.iter().map(|sample| u64::from(sample.bytes)).sum();
+            if bytes > self.file_bytes {
+                return Err(PackageError::Damaged("sample table").into());
             }
             let unplayable = || UnplayableFile(format!("{} cannot be played", track.codec()));
             units.push(config(&track).ok_or_else(unplayable)?);

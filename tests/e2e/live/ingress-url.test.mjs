@@ -9,7 +9,7 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 
 import { IngressState_Status as Status } from "@livekit/protocol";
-import { IngressClient, IngressInput } from "livekit-server-sdk";
+import { IngressClient, IngressInput, RoomServiceClient } from "livekit-server-sdk";
 
 import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
@@ -18,27 +18,27 @@ import { until } from "../../harness/wait.mjs";
 
 const shared = stage();
 
-/**
- * Serves six seconds of video with a tone, as `show.m3u8`, `show.flv` and `show.mp4`. The MP4 file is as FFmpeg usually
- * makes them: with B-frames, one key frame, and its index at the end. With `?ranges` the server answers range requests.
- */
-async function serveShow(room) {
+const STREAM = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "15", "-c:a", "aac"];
+/** As FFmpeg usually makes MP4 files: with B-frames, rare key frames, and the index at the end. */
+const FILE = ["-c:v", "libx264", "-preset", "veryfast", "-pix_fmt", "yuv420p", "-g", "9999", "-sc_threshold", "0", "-c:a", "aac"];
+/** Filled up to 250 kB a second, so that two seconds are more than a node reads at once. */
+const FILLED = ["-b:v", "2M", "-maxrate", "2M", "-bufsize", "200k", "-x264-params", "nal-hrd=vbr:filler=1"];
+const CODING = { "show.m3u8": [...STREAM, "-hls_time", "1", "-hls_playlist_type", "vod"], "show.flv": STREAM, "show.mp4": FILE };
+
+/** Serves so many seconds of video with a tone under one of those names. With `?ranges` it answers range requests. */
+async function serveShow(room, name, seconds, more = []) {
   const folder = join(shared.node.data, room);
   await mkdir(folder);
-  const inputs = ["-f", "lavfi", "-i", "testsrc2=size=160x90:rate=15:duration=6", "-f", "lavfi", "-i", "sine=sample_rate=48000:duration=6"];
-  const codecs = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "15", "-c:a", "aac"];
-  const hls = [...codecs, "-hls_time", "1", "-hls_playlist_type", "vod", "show.m3u8"];
-  const mp4 = ["-c:v", "libx264", "-preset", "veryfast", "-pix_fmt", "yuv420p", "-c:a", "aac", "show.mp4"];
-  await promisify(execFile)("ffmpeg", ["-v", "error", ...inputs, ...hls, ...codecs, "show.flv", ...mp4], { cwd: folder });
-  await padMedia(join(folder, "show.mp4"));
+  const inputs = ["testsrc2=size=160x90:rate=15", "sine=sample_rate=48000"].flatMap((source) => ["-f", "lavfi", "-i", `${source}:duration=${seconds}`]);
+  await promisify(execFile)("ffmpeg", ["-v", "error", ...inputs, ...CODING[name], ...more, name], { cwd: folder });
+  if (name === "show.mp4") await padMedia(join(folder, name));
   await writeFile(join(folder, "text.mp4"), "no video");
 
   const asked = [];
   const server = createServer(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url, "http://host");
-    const name = basename(pathname);
-    asked.push(name);
-    const bytes = await readFile(join(folder, name)).catch(() => null);
+    asked.push(basename(pathname));
+    const bytes = await readFile(join(folder, basename(pathname))).catch(() => null);
     if (!bytes) return response.writeHead(404).end();
     if (!searchParams.has("ranges")) return response.writeHead(200, { "content-length": bytes.length }).end(bytes);
     const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range)[1]);
@@ -67,42 +67,51 @@ function reaches(ingressId, status) {
   });
 }
 
-/** Has a participant see and hear a file of the show, until it leaves by itself. */
-async function watch(room, later, name, query = "") {
-  const show = later(await serveShow(room));
+/** Has a participant see and hear a long show, until its ingress is deleted. */
+async function watch(room, later, name) {
+  const show = later(await serveShow(room, name, 40));
   const viewer = later(await PythonParticipant.join(shared.node, room, "viewer"));
-  const { ingressId, url } = await create(shared.node, room, `${show.url}/${name}?sign=hush${query}`);
+  const { ingressId, url } = await create(shared.node, room, `${show.url}/${name}?sign=hush&ranges`);
   assert.equal(url, `${show.url}/***`);
 
   await until("the show to be seen and heard", async () => {
     const { camera, microphone } = (await viewer.received()).show ?? {};
     return camera?.frames > 0 && microphone?.energy > 0;
   });
-  await reaches(ingressId, Status.ENDPOINT_COMPLETE);
+  await client(shared.node).deleteIngress(ingressId);
   await viewer.event("participantDisconnected", ({ identity }) => identity === "show");
   assert.ok(!shared.node.log.join("\n").includes("hush"));
+}
+
+/** Plays a short show to its end, and returns what its server was asked for. */
+async function play(room, later, name, query = "", more = []) {
+  const show = later(await serveShow(room, name, 2, more));
+  const { ingressId } = await create(shared.node, room, `${show.url}/${name}${query}`);
+  await reaches(ingressId, Status.ENDPOINT_COMPLETE);
+  await until("the show to leave", async () => (await new RoomServiceClient(shared.node.http, KEY, SECRET).listParticipants(room)).length === 0);
   return show.asked;
 }
 
-scenario("a playlist is played into the room once, from its first segment to its last", shared, async ({ room, later }) => {
-  const asked = await watch(room, later, "show.m3u8");
-  assert.deepEqual(asked, ["show.m3u8", ...[0, 1, 2, 3, 4, 5].map((index) => `show${index}.ts`)]);
+scenario("a playlist is played once, from its first segment to its last", shared, async ({ room, later }) => {
+  assert.deepEqual(await play(room, later, "show.m3u8"), ["show.m3u8", "show0.ts", "show1.ts"]);
 });
 
-scenario("an MP4 file is played from its only key frame on, with a request for its index and one for its frames", shared, async ({ room, later }) => {
-  assert.deepEqual(await watch(room, later, "show.mp4", "&ranges"), Array(3).fill("show.mp4"));
+scenario("an MP4 file with B-frames is seen and heard from its only key frame on", shared, ({ room, later }) => watch(room, later, "show.mp4"));
+
+scenario("an MP4 file takes a request for its head, its index and its frames", shared, async ({ room, later }) => {
+  assert.deepEqual(await play(room, later, "show.mp4", "?ranges", FILLED), Array(3).fill("show.mp4"));
 });
 
-extended("an MP4 file is also played from a server without ranges", shared, async ({ room, later }) => {
-  assert.deepEqual(await watch(room, later, "show.mp4"), Array(2).fill("show.mp4"));
+extended("a server without ranges sends an MP4 file twice", shared, async ({ room, later }) => {
+  assert.deepEqual(await play(room, later, "show.mp4", "", FILLED), Array(2).fill("show.mp4"));
 });
 
-extended("an FLV file is played in real time", shared, async ({ room, later }) => {
-  assert.deepEqual(await watch(room, later, "show.flv"), ["show.flv"]);
-});
+extended("a playlist is seen and heard", shared, ({ room, later }) => watch(room, later, "show.m3u8"));
+
+extended("an FLV file is seen and heard in real time", shared, ({ room, later }) => watch(room, later, "show.flv"));
 
 extended("a URL that cannot be had is an error, and one that cannot be pulled is refused", shared, async ({ room, later }) => {
-  const show = later(await serveShow(room));
+  const show = later(await serveShow(room, "show.m3u8", 1));
   await assert.rejects(create(shared.node, room, `${show.url}/show.mkv`), /url: source is neither/);
   const { ingressId } = await create(shared.node, room, `${show.url}/absent.m3u8`);
   assert.match((await reaches(ingressId, Status.ENDPOINT_ERROR)).state.error, /cannot be reached/);
