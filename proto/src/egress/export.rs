@@ -18,8 +18,6 @@ pub const PATH_BYTES_MAX: usize = 900;
 /// An export that is not done so long after the end of its egress has failed. The egress is kept a
 /// little longer, so that callers learn of it.
 pub const EXPORT_TIMEOUT: Duration = Duration::from_mins(50);
-/// The media type of playlists.
-pub const PLAYLIST_MEDIA_TYPE: &str = "application/vnd.apple.mpegurl";
 /// A path takes so many characters of a variable's value.
 const VALUE_CHARS_MAX: usize = 128;
 
@@ -212,16 +210,23 @@ impl FileExport {
 }
 
 impl SegmentExport {
-    /// The path of the init segment of a piece, from 0. Paths begin at the playlist's folder.
+    /// The path of a piece's init segment, from the playlist's folder.
+    ///
+    /// A `later` piece than the first is named by its start, and counts its segments from 0. So
+    /// their keys do not depend on how much of an earlier piece is known, which changes when the
+    /// piece of a dead node is recovered.
     #[must_use]
-    pub fn init_path(&self, piece: usize) -> String {
-        format!("{}_init_{piece}.mp4", self.prefix)
+    pub fn init_path(&self, later: Option<LogTime>) -> String {
+        let piece = later.map_or_else(|| "_0".into(), |start| Suffix::Timestamp.text(0, start));
+        format!("{}_init{piece}.mp4", self.prefix)
     }
 
-    /// The path of the segment with this index, from 0, which begins at a time.
+    /// The path of the segment with this index in its piece, which begins at a time.
     #[must_use]
-    pub fn segment_path(&self, index: usize, at: LogTime) -> String {
-        format!("{}{}.m4s", self.prefix, self.suffix.text(index as u64, at))
+    pub fn segment_path(&self, later: Option<LogTime>, index: usize, at: LogTime) -> String {
+        let later = later.filter(|_| self.suffix == Suffix::Index);
+        let piece = later.map(|start| Suffix::Timestamp.text(0, start)).unwrap_or_default();
+        format!("{}{piece}{}.m4s", self.prefix, self.suffix.text(index as u64, at))
     }
 
     /// The key of such a path.

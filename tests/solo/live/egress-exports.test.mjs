@@ -69,6 +69,7 @@ async function speaker(node, room, identity, hertz, access = () => {}) {
   access(unsigned);
   const person = await PythonParticipant.join(node, room, identity, { token: await unsigned.toJwt(), auto: false });
   person.microphone = (await person.ask("publish", { source: "microphone", hertz })).sid;
+  await until("the room to have the tone", async () => (await rooms(node).getParticipant(room, identity)).tracks.length);
   return person;
 }
 
@@ -301,12 +302,17 @@ extended("live playlists go on where the dead node has left them", shared, async
   });
   const { text, segments } = await listing(playlistLocation, before.segments.length + 5);
   assert.ok(text.includes(before.text.slice(before.text.indexOf("#EXT-X-MAP"), before.text.lastIndexOf(".m4s"))), text);
-  assert.deepEqual(segments, segments.map((_, index) => `all_${String(index).padStart(5, "0")}.m4s`));
+  assert.match(segments[before.segments.length], /^all_\d{17}_00000\.m4s$/);
+  const heirs = segments.slice(before.segments.length);
+  const played = await readFile(await joined(playlistLocation, heirs));
 
   const heir = cluster.all.find((node) => node !== writer);
   await egresses(heir).stopEgress(egressId);
   assert.equal((await ended(heir, egressId)).status, EgressStatus.EGRESS_COMPLETE);
-  assert.match((await listing(playlistLocation, 1)).text, /ENDLIST/);
+  const last = await listing(playlistLocation, 1);
+  assert.match(last.text, /ENDLIST/);
+  assert.deepEqual(heirs.filter((name) => !last.segments.includes(name)), []);
+  assert.ok(played.equals(await readFile(await joined(playlistLocation, heirs))), "a key keeps its media");
 });
 
 extended("a track that never comes is not found", shared, async ({ room, later }) => {
@@ -324,7 +330,6 @@ scenario("a room records itself, its participants and its tracks, if CreateRoom 
   const ada = later(await speaker(node, room, "ada", LOW));
   // The first track that the mixer hears is on the left.
   const [{ egressId: all }] = (await egresses(node).listEgress({ roomName: room })).filter(({ request }) => request.case === "roomComposite");
-  await until("the first track", async () => (await rooms(node).getParticipant(room, "ada")).tracks.length);
   await recorded(node, all, 1);
   const bob = later(await speaker(node, room, "bob", HIGH));
 

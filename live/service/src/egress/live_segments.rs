@@ -9,10 +9,7 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
 use live_origin::record::export::Piece;
 use proto::{
-    egress::{
-        Egress, EgressState,
-        export::{PLAYLIST_MEDIA_TYPE, SegmentExport},
-    },
+    egress::{Egress, EgressState, export::SegmentExport},
     id::EgressId,
     time::LogTime,
 };
@@ -21,13 +18,12 @@ use tokio::{fs, task::spawn_blocking, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::EgressContext;
+use crate::recording::playlists;
 
 /// The recorder writes a fragment each second.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Most segments that are uploaded while an egress runs: nine days of four seconds each.
 const SEGMENTS_MAX: usize = 200_000;
-/// The longest playlist that is taken over.
-const PLAYLIST_BYTES_MAX: u64 = 64 << 20;
 
 /// Uploads the segments of one egress.
 pub(super) struct SegmentUploader {
@@ -38,6 +34,8 @@ pub(super) struct SegmentUploader {
     folder: PathBuf,
     /// Whether the bucket may have a playlist of an earlier holder that is not read yet.
     may_resume: bool,
+    /// Whether no node has run the egress before.
+    is_first_holder: bool,
     /// The segments that are in the bucket, and how many of them its playlists have.
     playlist: SegmentPlaylist,
     listed: usize,
@@ -48,6 +46,8 @@ pub(super) struct SegmentUploader {
 struct FollowedPiece {
     name: String,
     piece: Arc<Piece>,
+    /// Whether the recording begins with it.
+    is_first: bool,
     index: Option<Arc<VodSegmentIndex>>,
     /// How many of its segments are in the bucket.
     uploaded: usize,
@@ -62,6 +62,7 @@ impl SegmentUploader {
             bucket: context.buckets.get(&export.bucket)?.clone(),
             folder: context.recordings.config().folder.clone(),
             may_resume: egress.state != EgressState::Starting,
+            is_first_holder: egress.state == EgressState::Starting,
             playlist: SegmentPlaylist::new(export.duration),
             listed: 0,
             current: None,
@@ -89,7 +90,10 @@ impl SegmentUploader {
 
     async fn catch_up(&mut self) -> io::Result<()> {
         if self.may_resume {
-            self.resume().await?;
+            let stored = playlists::read_growing(&self.bucket, &self.export, &self.egress).await?;
+            if let Some(stored) = stored {
+                self.playlist = stored;
+            }
             self.may_resume = false;
         }
 
@@ -104,21 +108,6 @@ impl SegmentUploader {
             };
         }
         self.upload_playlists().await
-    }
-
-    async fn resume(&mut self) -> io::Result<()> {
-        let key = &self.export.playlist;
-        let bytes = match self.bucket.len(key).await {
-            Ok(bytes @ 1..=PLAYLIST_BYTES_MAX) => bytes,
-            Err(error) if !Bucket::is_refusal(&error) => return Err(error),
-            Ok(_) | Err(_) => return Ok(()),
-        };
-        let text = self.bucket.read_range(key, 0..bytes).await?;
-        let text = String::from_utf8_lossy(&text);
-        if let Some(playlist) = SegmentPlaylist::resume(&text, self.egress.as_str()) {
-            self.playlist = playlist;
-        }
-        Ok(())
     }
 
     /// The name of the piece that the recorder writes: the egress's id, and then its time.
@@ -139,7 +128,8 @@ impl SegmentUploader {
     async fn open(&self, name: String) -> Option<FollowedPiece> {
         let file = fs::File::open(self.folder.join(&name)).await.ok()?.into_std().await;
         let piece = spawn_blocking(move || Piece::open(file)).await.ok()?.ok()?;
-        Some(FollowedPiece { name, piece: Arc::new(piece), index: None, uploaded: 0 })
+        let is_first = self.is_first_holder && self.playlist.pieces() == 0;
+        Some(FollowedPiece { name, piece: Arc::new(piece), is_first, index: None, uploaded: 0 })
     }
 
     async fn upload_segments(&mut self, is_growing: bool) -> io::Result<()> {
@@ -157,12 +147,14 @@ impl SegmentUploader {
         let head = 0..index.known().0.len;
         current.index = Some(index);
 
+        let start = segments.first().map(|first| LogTime(first.wall_ms));
+        let later = start.filter(|_| !current.is_first);
         for segment in segments.iter().skip(current.uploaded) {
             if playlist.segments() >= SEGMENTS_MAX {
                 return Err(io::Error::other(format!("there are {SEGMENTS_MAX} segments")));
             }
-            let init = (current.uploaded == 0).then(|| export.init_path(playlist.pieces()));
-            let path = export.segment_path(playlist.segments(), LogTime(segment.wall_ms));
+            let init = (current.uploaded == 0).then(|| export.init_path(later));
+            let path = export.segment_path(later, current.uploaded, LogTime(segment.wall_ms));
             if let Some(init) = &init {
                 upload(bucket, &export.key(init), &current.piece, head.clone()).await?;
             }
@@ -181,13 +173,7 @@ impl SegmentUploader {
         if self.listed == self.playlist.segments() {
             return Ok(());
         }
-        // The whole one comes first: the next holder must not take back what players have seen.
-        let whole = self.playlist.growing(self.egress.as_str()).into();
-        self.bucket.put_bytes(&self.export.playlist, whole, PLAYLIST_MEDIA_TYPE).await?;
-        if let Some(key) = &self.export.live_playlist {
-            let window = self.playlist.window(false).into();
-            self.bucket.put_bytes(key, window, PLAYLIST_MEDIA_TYPE).await?;
-        }
+        playlists::store_growing(&self.bucket, &self.export, &self.egress, &self.playlist).await?;
         self.listed = self.playlist.segments();
         Ok(())
     }

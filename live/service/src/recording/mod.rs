@@ -2,13 +2,15 @@
 //!
 //! Codemap: `spec` how a stream is recorded; `jobs` recordings on request; `thumbnails` their
 //! screenshots; `joins`; `catalog` the files of all nodes; `http` the endpoints; `reports` webhooks
-//! and egress reports; `public_address` the URLs of files; `mp3` exports in that format.
+//! and egress reports; `public_address` the URLs of files; `mp3` exports in that format;
+//! `playlists` those of exported segments.
 
 mod catalog;
 mod http;
 mod jobs;
 mod joins;
 mod mp3;
+pub(crate) mod playlists;
 mod public_address;
 mod reports;
 mod spec;

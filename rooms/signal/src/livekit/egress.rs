@@ -95,7 +95,13 @@ fn segments(egress: &Egress) -> Option<pb::SegmentsInfo> {
     let export = egress.spec.exports.segments.as_ref()?;
     let playlist = egress.outputs.finished_files().find(|file| file.name == export.playlist);
     let playlist = playlist.map(file_info).unwrap_or_default();
-    let is_stored = egress.awaits_export() || !playlist.location.is_empty();
+    let is_stored = !matches!(
+        egress.state,
+        EgressState::Ended(
+            EndReason::NotStarted
+                | EndReason::NotExported(ExportFault::Empty | ExportFault::Refused)
+        )
+    );
     let location = |key: Option<&String>| {
         let key = key.filter(|_| is_stored);
         key.map(|key| format!("s3://{}/{key}", export.bucket)).unwrap_or_default()

@@ -48,11 +48,11 @@ impl SpecReader<'_> {
         }
     }
 
-    /// The spec of a file that only its name asks to be MP3. `None`: that cannot be made, and the
-    /// request is still good for a plain file.
+    /// The spec of a file that only its name or its codec asks to be MP3. `None`: that cannot be
+    /// made, and the request is still good for a plain file.
     async fn read_mp3(&self, request: &EgressRequest<'_>) -> Option<EgressSpec> {
         let is_named = request.files.first().is_some_and(|file| file.filepath.ends_with(".mp3"));
-        if !is_named || self.state.log.level() < Level::STORE {
+        if !(is_named || request.encoding.is_mp3()) || self.state.log.level() < Level::STORE {
             return None;
         }
         let spec = self.read_with_exports(request).await.ok()?;

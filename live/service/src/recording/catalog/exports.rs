@@ -20,7 +20,7 @@ use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
 use proto::{
     egress::{
         self, Container, Egress, ExportFault,
-        export::{Exported, FileExport, PLAYLIST_MEDIA_TYPE, SegmentExport},
+        export::{Exported, FileExport, SegmentExport},
         outputs::FILES_MAX,
     },
     id::EgressId,
@@ -36,7 +36,10 @@ use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
 use super::{ClusterCatalog, files::derived_id, io_error};
-use crate::{buckets::Buckets, recording::mp3};
+use crate::{
+    buckets::Buckets,
+    recording::{mp3, playlists},
+};
 
 /// Exports that one node makes at once. It is work for its disk and its line.
 const EXPORTS_MAX: usize = 4;
@@ -115,6 +118,9 @@ impl Worker for ExportWorker {
             Some(Err(Failure::Passing(error))) => return AttemptEnd::Retry(error.to_string()),
             Some(Err(Failure::Final(fault))) => {
                 tracing::warn!(egress = %id, %fault, "a recording was not exported");
+                if let Err(error) = self.end_playlists(&egress).await {
+                    tracing::warn!(egress = %id, %error, "live playlists have no end");
+                }
                 Err(fault)
             }
         };
@@ -132,6 +138,13 @@ impl ExportWorker {
         let pieces = self.open_pieces(egress).await?;
         let mut exported = Exported { pieces: pieces.listed.clone(), ..Exported::default() };
 
+        // Players wait for the end of the playlists, and the file takes longer.
+        let mut playlist = None;
+        if let Some(segments) = &egress.spec.exports.segments {
+            let (file, count) = self.export_segments(segments, &pieces).await?;
+            playlist = Some(file);
+            exported.segments = count;
+        }
         if let Some(file) = &egress.spec.exports.file {
             let mut first = 0;
             for (index, run) in pieces.runs(file.container).into_iter().enumerate() {
@@ -140,12 +153,18 @@ impl ExportWorker {
                 first += run;
             }
         }
-        if let Some(segments) = &egress.spec.exports.segments {
-            let (playlist, count) = self.export_segments(segments, &pieces).await?;
-            exported.files.push(playlist);
-            exported.segments = count;
-        }
+        exported.files.extend(playlist);
         Ok(exported)
+    }
+
+    /// Ends the playlists with the segments that were stored while the egress ran.
+    async fn end_playlists(&self, egress: &Egress) -> io::Result<()> {
+        let Some(export) = &egress.spec.exports.segments else { return Ok(()) };
+        let bucket = self.bucket(&export.bucket)?;
+        match playlists::read_growing(bucket, export, &egress.id).await? {
+            Some(playlist) => playlists::store_finished(bucket, export, &playlist).await,
+            None => Ok(()),
+        }
     }
 
     async fn open_pieces(&self, egress: &Egress) -> Result<Pieces, Failure> {
@@ -253,12 +272,15 @@ impl ExportWorker {
             let duration = export.duration;
             let (head, segments) =
                 pieces.with(index, move |piece| piece.segments(duration)).await?;
-            let init = export.init_path(index);
+            let start = segments.first().map(|first| LogTime(first.wall_ms));
+            let Some(start) = start else { continue };
+            let later = (index > 0).then_some(start);
+            let init = export.init_path(later);
             playlist.begin_piece(&init);
             uploads.push((export.key(&init), index, head));
 
-            for segment in segments {
-                let path = export.segment_path(playlist.segments(), LogTime(segment.wall_ms));
+            for (place, segment) in segments.into_iter().enumerate() {
+                let path = export.segment_path(later, place, LogTime(segment.wall_ms));
                 playlist.push(&path, &segment);
                 uploads.push((export.key(&path), index, segment.bytes));
             }
@@ -271,10 +293,7 @@ impl ExportWorker {
         });
         let uploads: Vec<_> = uploads.collect();
         stream::iter(uploads).buffer_unordered(SEGMENT_UPLOADS_MAX).try_collect::<()>().await?;
-        bucket.put_bytes(&export.playlist, playlist.finished().into(), PLAYLIST_MEDIA_TYPE).await?;
-        if let Some(key) = &export.live_playlist {
-            bucket.put_bytes(key, playlist.window(true).into(), PLAYLIST_MEDIA_TYPE).await?;
-        }
+        playlists::store_finished(bucket, export, &playlist).await?;
 
         let file = egress::File {
             name: export.playlist.clone(),
