@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 
-import { RequestResponse_Reason } from "@livekit/protocol";
+import { DataBlobKey, RequestResponse_Reason } from "@livekit/protocol";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { enter } from "../harness/agents.mjs";
@@ -24,15 +24,16 @@ async function ask(client, name, fields) {
   return answer.case === "requestResponse" ? RequestResponse_Reason[answer.value.reason] : answer.value;
 }
 
-const generic = (name) => ({ key: { case: "generic", value: name } });
+const schema = (encoding) => ({ name: "pose", encoding: { value: { case: "custom", value: encoding } } });
+const keyOf = (value) => new DataBlobKey({ key: { case: typeof value === "string" ? "generic" : "schemaId", value } });
 
-async function store(client, name, text) {
-  const answer = await ask(client, "storeDataBlobRequest", { blob: { key: generic(name), contents: Buffer.from(text) } });
-  return answer.key?.key.value === name ? "stored" : answer;
+async function store(client, key, text) {
+  const answer = await ask(client, "storeDataBlobRequest", { blob: { key: keyOf(key), contents: Buffer.from(text) } });
+  return answer.key?.equals(keyOf(key)) ? "stored" : answer;
 }
 
-async function get(client, participantIdentity, name) {
-  const answer = await ask(client, "getDataBlobRequest", { participantIdentity, key: generic(name) });
+async function get(client, participantIdentity, key) {
+  const answer = await ask(client, "getDataBlobRequest", { participantIdentity, key: keyOf(key) });
   return answer.blob ? Buffer.from(answer.blob.contents).toString() : answer;
 }
 
@@ -49,6 +50,10 @@ scenario("every node serves a participant's blobs, within its limits and until i
   assert.equal(await get(viewer, "ada", "other"), "NOT_FOUND");
   assert.equal(await get(neighbour, "ada", "map"), "NOT_FOUND");
   assert.equal(await store(viewer, "map", "mine"), "NOT_ALLOWED");
+
+  assert.equal(await store(ada, schema("text"), "x y z"), "stored");
+  assert.equal(await get(ben, "ada", schema("text")), "x y z");
+  assert.equal(await get(ben, "ada", schema("binary")), "NOT_FOUND");
 
   assert.equal(await store(ada, "other", large), "LIMIT_EXCEEDED");
   assert.match(await (await fetch(`${first.http}/metrics`)).text(), /^stoa_gateway_data_blobs_refused_total 1$/m);

@@ -60,6 +60,7 @@ pub(super) async fn for_worker(shared: &GatewayState, pool: &Pool, room: RoomNam
     };
     let specs = missing_specs(&shared.log.state().agents, &room, vec![spec]);
     if specs.is_empty() {
+        tracing::info!(agent = pool.agent_name, %room, "simulate_job ignored: already dispatched");
         return;
     }
 

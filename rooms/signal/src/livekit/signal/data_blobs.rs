@@ -1,6 +1,8 @@
 //! A client's requests to store and fetch data blobs. They are carried out one at a time, so that
 //! each sees what the earlier ones stored.
 
+use std::collections::VecDeque;
+
 use livekit_protocol as pb;
 use pb::{
     data_blob_key::Key, data_track_schema_encoding::Value as Encoding, request_response::Reason,
@@ -16,7 +18,7 @@ use proto::{
     },
 };
 
-use super::{Output, Signal, request::reason_of};
+use super::{Output, Signal, SocketState, request::reason_of};
 
 /// The longest key, and the longest name of a schema in characters.
 const KEY_LENGTH_MAX: usize = 256;
@@ -50,9 +52,16 @@ pub enum DataBlobAnswer {
     Found(Vec<u8>),
 }
 
-/// A request without an answer, with what the answer repeats.
+/// The requests without an answer, the oldest first.
+#[derive(Debug, Default)]
+pub(super) struct DataBlobQueue {
+    waiting: VecDeque<WaitingRequest>,
+    is_first_in_flight: bool,
+}
+
+/// A request, with what its answer repeats.
 #[derive(Debug)]
-pub(super) struct WaitingRequest {
+struct WaitingRequest {
     id: u32,
     key: pb::DataBlobKey,
     request: DataBlobRequest,
@@ -61,9 +70,10 @@ pub(super) struct WaitingRequest {
 impl Signal {
     /// The answer to [`Output::DataBlob`].
     pub fn handle_data_blob(&mut self, answer: Result<DataBlobAnswer, NodeError>) {
-        let Some(WaitingRequest { id, key, .. }) = self.data_blob_requests.pop_front() else {
+        let Some(WaitingRequest { id, key, .. }) = self.data_blobs.waiting.pop_front() else {
             return;
         };
+        self.data_blobs.is_first_in_flight = false;
 
         let key = Some(key);
         match answer {
@@ -98,7 +108,7 @@ impl Signal {
     }
 
     fn queue_data_blob_request(&mut self, request: WaitingRequest) -> Result<(), NodeError> {
-        let waiting = &mut self.data_blob_requests;
+        let waiting = &mut self.data_blobs.waiting;
         let bytes: usize = waiting.iter().chain([&request]).map(WaitingRequest::bytes).sum();
         if waiting.len() >= WAITING_MAX || bytes > WAITING_BYTES_MAX {
             let message = "too many requests for data blobs are waiting";
@@ -106,14 +116,17 @@ impl Signal {
         }
 
         waiting.push_back(request);
-        if waiting.len() == 1 {
-            self.start_data_blob_request();
-        }
+        self.start_data_blob_request();
         Ok(())
     }
 
-    fn start_data_blob_request(&mut self) {
-        if let Some(first) = self.data_blob_requests.front() {
+    /// Without a socket the requests wait, or their answers would displace other missed responses.
+    pub(super) fn start_data_blob_request(&mut self) {
+        if matches!(self.link, SocketState::Up)
+            && !self.data_blobs.is_first_in_flight
+            && let Some(first) = self.data_blobs.waiting.front()
+        {
+            self.data_blobs.is_first_in_flight = true;
             self.outputs.push_back(Output::DataBlob {
                 room: self.me.room.clone(),
                 request: Box::new(first.request.clone()),

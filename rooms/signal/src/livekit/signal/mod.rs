@@ -24,7 +24,7 @@ use proto::{
 };
 
 use self::{
-    data_blobs::WaitingRequest,
+    data_blobs::DataBlobQueue,
     data_tracks::OwnDataTrack,
     migration::{Migration, SSRCS_CLAIM},
     missed::MissedEvents,
@@ -148,8 +148,7 @@ pub struct Signal {
     /// Its own data tracks, by the client's handle.
     data_tracks: BTreeMap<u16, OwnDataTrack>,
     updates: Updates,
-    /// The first one is in flight.
-    data_blob_requests: VecDeque<WaitingRequest>,
+    data_blobs: DataBlobQueue,
     offers: u32,
     /// The peer connections whose candidates were trickled.
     trickled: BTreeSet<i32>,
@@ -219,7 +218,7 @@ impl Signal {
             uplink,
             data_tracks: BTreeMap::new(),
             updates: Updates::default(),
-            data_blob_requests: VecDeque::new(),
+            data_blobs: DataBlobQueue::default(),
             offers: 0,
             trickled: BTreeSet::new(),
             data_sequence: 0,
@@ -302,6 +301,7 @@ impl Signal {
         for response in responses {
             self.send(response);
         }
+        self.start_data_blob_request();
     }
 
     /// The time of [`Self::poll_timeout`] has come.

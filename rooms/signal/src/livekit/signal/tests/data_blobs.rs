@@ -76,13 +76,15 @@ fn waiting_requests_for_data_blobs_are_limited_in_bytes_and_in_number() {
 }
 
 #[test]
-fn the_answer_about_a_data_blob_is_kept_for_a_resume() {
+fn a_resume_brings_the_missed_answer_and_starts_the_next_request_for_a_data_blob() {
     let mut bench = Bench::up(|_| ());
-    bench.request(get(generic("map")));
+    bench.request(get(generic("map"))).request(get(generic("legend")));
     bench.disconnect();
     bench.signal.handle_data_blob(Ok(DataBlobAnswer::Found(vec![7])));
+    assert!(bench.drain().rest.is_empty());
 
     bench.connect();
     bench.signal.handle_roster(None, &[]);
     assert!(matches!(bench.drain().said(), Response::GetDataBlobResponse(_)));
+    assert!(matches!(bench.rest.as_slice(), [Output::DataBlob { .. }]));
 }
