@@ -185,11 +185,15 @@ extended("a follower that lags knows the rooms, ingresses and logins that the le
   for (let round = 0; round < 10; round += 1) {
     const roomName = `${room}-${round}`;
     const user = `ada${round}`;
-    follower.child.kill("SIGSTOP");
-    await rooms(leader).createRoom({ name: roomName });
-    await ingresses(leader).createIngress(IngressInput.RTMP_INPUT, { roomName, participantIdentity: "stage" });
     await enroll(leader, [user]);
-    const { accessToken } = await ok(leader, "POST", "/sessions", { token: backendToken(), body: { user, device: "desk" } });
+
+    // All at once, because a node that has stood still for long knows no leader, and does not wait.
+    follower.child.kill("SIGSTOP");
+    const [{ accessToken }] = await Promise.all([
+      ok(leader, "POST", "/sessions", { token: backendToken(), body: { user, device: "desk" } }),
+      rooms(leader).createRoom({ name: roomName }),
+      ingresses(leader).createIngress(IngressInput.RTMP_INPUT, { roomName, participantIdentity: "stage" }),
+    ]);
     follower.child.kill("SIGCONT");
 
     const answers = await Promise.all([

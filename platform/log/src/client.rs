@@ -1,6 +1,6 @@
 //! Submitting commands and reading the state.
 
-use std::{fmt, ops::Deref, sync::Arc, time::Duration};
+use std::{fmt, ops::Deref, sync::Arc};
 
 use bytes::Bytes;
 use platform_traces::Span;
@@ -16,14 +16,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use crate::{
     Dispatcher, Log, LogEvent, MemoryLog, Subscription,
+    catch_up::CatchUpRounds,
     dispatch::{Completion, Waiter},
     timers,
 };
 
 /// Concurrent reads of rows; more are refused, because each may hold a thread.
 const READS_MAX: usize = 1_024;
-/// How long a reader waits to see what other nodes have changed, before it does with what it knows.
-const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
 /// Why a command has no output.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -57,6 +56,7 @@ pub(crate) struct Inner {
     log: Arc<dyn Log>,
     pub(crate) dispatcher: Arc<Dispatcher>,
     pub(crate) reads: Arc<Semaphore>,
+    pub(crate) catch_ups: CatchUpRounds,
     /// Where [`timers::ticks`] count from.
     pub(crate) started_at: tokio::time::Instant,
 }
@@ -70,7 +70,8 @@ impl LogClient {
         dispatcher.dispatch([LogEvent::Restored]);
         let (reads, started_at) =
             (Arc::new(Semaphore::new(READS_MAX)), tokio::time::Instant::now());
-        let inner = Arc::new(Inner { log, dispatcher, reads, started_at });
+        let catch_ups = CatchUpRounds::default();
+        let inner = Arc::new(Inner { log, dispatcher, reads, catch_ups, started_at });
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             runtime.spawn(timers::run(Arc::downgrade(&inner), Arc::clone(&inner.dispatcher)));
         }
@@ -160,14 +161,6 @@ impl LogClient {
             log.view(&mut |rows| seen = look.take().map(|look| look(rows))).map(|()| seen)
         });
         read.await.unwrap_or(Ok(None))?.ok_or_else(|| ErrorCode::Internal.into())
-    }
-
-    /// As [`Log::linearizable`], for answers that must come also without a majority: then this node
-    /// goes on with what it knows.
-    pub async fn try_catch_up(&self) {
-        if self.has_leader() {
-            let _is_behind = tokio::time::timeout(CATCH_UP_WITHIN, self.linearizable()).await;
-        }
     }
 
     /// Ends when the cluster has a level.

@@ -88,6 +88,7 @@ metrics! {
         Counter stoa_job_attempts_total(kind, outcome) "Attempts here: done, failed or released."
         Counter stoa_log_commands_screened_out_total() "Commands refused before they reached the log."
         Counter stoa_log_screening_overflows_total() "Commands beyond the queue of their sender."
+        Counter stoa_log_stale_reads_total() "Answers for which the node could not catch up with the log."
         Counter stoa_log_subscription_overflows_total() "Consumers that fell behind the log."
         Gauge stoa_cluster_term() "Raft term."
         Counter stoa_cluster_leader_changes_total() "Leader changes seen."

@@ -41,9 +41,9 @@ const SERVICES: [&str; 4] =
 /// A participant may make this many calls for each REST request: a host mutes a room one by one.
 const CALLS_PER_REST_REQUEST: u32 = 10;
 
-/// The methods for which a node need not catch up with the log: two only write, and data must not
-/// wait for the leader.
-const WITHOUT_CATCH_UP: [&str; 3] = ["CreateRoom", "CreateDispatch", "SendData"];
+/// The methods for which a node need not catch up with the log: two only write, data must not wait
+/// for the leader, and `PerformRpc` insists on it by itself.
+const WITHOUT_CATCH_UP: [&str; 4] = ["CreateRoom", "CreateDispatch", "SendData", "PerformRpc"];
 
 /// What every call needs.
 #[derive(Clone)]
