@@ -221,12 +221,12 @@ fn selection(audio: &Audio<'_>, video: Option<&Video>) -> Result<Option<Selectio
 /// The request for a track as it is sent, of one with so many outputs.
 fn unchanged(request: EgressRequest<'_>, outputs: usize) -> Result<EgressRequest<'_>, TwirpError> {
     let msg = "PASSTHROUGH takes one track, and one file without a file_type";
-    let track = match request.selection {
-        Some(
-            Selection::Tracks { audio: Some(track), video: None }
-            | Selection::Tracks { audio: None, video: Some(track) },
-        ) => track,
-        _ => return Err(TwirpError::invalid(msg)),
+    let Some(
+        Selection::Tracks { audio: Some(track), video: None }
+        | Selection::Tracks { audio: None, video: Some(track) },
+    ) = request.selection
+    else {
+        return Err(TwirpError::invalid(msg));
     };
     let is_untyped = |file: &&pb::EncodedFileOutput| {
         file.file_type == i32::from(pb::EncodedFileType::DefaultFiletype)
