@@ -13,8 +13,8 @@ import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
-/** Three packets, each of which the relay cuts into several datagrams. */
-const LARGE_BYTES = 40_000;
+/** Two packets, which the relay cuts into several datagrams. */
+const LARGE_BYTES = 20_000;
 const SMALL_BYTES = 24;
 
 const shared = stage({ node: false });
@@ -47,7 +47,7 @@ class Client extends Puppet {
   async receives(name, bytes) {
     const read = async () => (await this.ask("state")).received[name];
     const { frames } = await read();
-    await until(`${this.identity} to receive ${name}`, async () => (await read()).frames >= frames + 5);
+    await until(`${this.identity} to receive ${name}`, async () => (await read()).frames >= frames + 3);
     const received = await read();
     assert.deepEqual([received.bytes, received.wrong], [bytes, 0]);
   }
@@ -75,10 +75,13 @@ scenario("a data track reaches subscribers at its own node and latecomers at ano
     ["scan"],
   );
 
+  await near.ask("publish", { name: "last", bytes: SMALL_BYTES });
   await near.ask("unpublish", { name: "pose" });
+  await far.knows("remote", ["last", "scan"]);
+  await near.ask("leave");
   await far.knows("remote", ["scan"]);
   await serverApi(second).updateParticipant(room, "robot", { permission: { canSubscribe: true, canPublish: true } });
-  await Promise.all([robot.knows("local", []), near.knows("remote", []), far.knows("remote", [])]);
+  await Promise.all([robot.knows("local", []), far.knows("remote", [])]);
   await assert.rejects(robot.ask("publish", { name: "again", bytes: 1 }), /allowed|authorized/i);
 });
 
@@ -105,6 +108,31 @@ extended("a data track follows its publisher into another room", shared, async (
   await waits.ask("unsubscribe", { name: "pose" });
   await waits.subscribe("pose");
   await waits.receives("pose", SMALL_BYTES);
+
+  await serverApi(second).moveParticipant(room, "stays", `${room}-lab`);
+  await stays.subscribe("pose");
+  await stays.receives("pose", SMALL_BYTES);
+});
+
+extended("a subscriber gets no frames while it may not subscribe", shared, async ({ room, later }) => {
+  const [first, second] = cluster.all;
+  const robot = later(await Client.join(first, room, "robot"));
+  const [ana, ben] = (await Promise.all(["ana", "ben"].map((name) => Client.join(second, room, name)))).map(later);
+  await robot.ask("publish", { name: "pose", bytes: SMALL_BYTES });
+  await Promise.all([ana.subscribe("pose"), ben.subscribe("pose")]);
+  await ana.receives("pose", SMALL_BYTES);
+
+  const permit = (canSubscribe) => serverApi(second).updateParticipant(room, "ana", { permission: { canSubscribe } });
+  const frames = async () => (await ana.ask("state")).received.pose.frames;
+  await permit(false);
+  await until("frames to reach Ben alone", async () => {
+    const before = await frames();
+    await ben.receives("pose", SMALL_BYTES);
+    await ben.receives("pose", SMALL_BYTES);
+    return (await frames()) === before;
+  });
+  await permit(true);
+  await ana.receives("pose", SMALL_BYTES);
 });
 
 /** Has a browser publish the track "pointer" and count the frames of the robot's track "scan". */

@@ -6,7 +6,7 @@ import lines
 from livekit import rtc
 from wait import ticks
 
-FRAMES_PER_SECOND = 20
+FRAMES_PER_SECOND = 10
 WIDTH, HEIGHT = 160, 90
 
 
@@ -86,9 +86,12 @@ class Participant:
             source.capture_frame(frame, metadata=rtc.FrameMetadata(frame_id=1000 + number))
 
     async def _watch(self, track):
-        async for event in rtc.VideoStream(track):
+        async for event in rtc.VideoStream(track, capacity=1):
             if event.metadata:
                 self.frame_ids.append(event.metadata.frame_id)
+
+    async def leave(self, _):
+        await self.room.disconnect()
 
     async def state(self, _):
         return {
@@ -101,7 +104,7 @@ class Participant:
 
 async def main():
     participant = Participant()
-    actions = ["join", "publish", "unpublish", "subscribe", "unsubscribe", "publish_video", "state"]
+    actions = ["join", "publish", "unpublish", "subscribe", "unsubscribe", "publish_video", "leave", "state"]
     await lines.serve({action: getattr(participant, action) for action in actions})
 
 

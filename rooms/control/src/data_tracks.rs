@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    id::{DataTrackId, ParticipantSid, RoomName, ShardId},
+    id::{DataTrackId, ParticipantSid, RoomName, ShardId, TrackSid},
     room::{
         DataTrack, Participant,
         command::{DataTrackAction, ParticipantAction},
@@ -79,6 +79,10 @@ impl Control {
                 (DataTrackAction::Unpublish { handle }, Continuation::DataTrack { session, handle })
             }
             DataTrackMessage::SetSubscribed(choices) => {
+                let choices = self.of_known_data_tracks(sid, choices);
+                if choices.is_empty() {
+                    return;
+                }
                 // A client waits for the handle even if nothing changes, as when it has
                 // unsubscribed and subscribed again in one batch of the log.
                 let mut received = self.received_data_tracks(sid).iter();
@@ -92,6 +96,18 @@ impl Control {
             }
         };
         self.submit_for(sid, ParticipantAction::DataTracks(action), then);
+    }
+
+    /// A session has learnt its room's tracks from this node, so other sids are not worth an entry
+    /// in the log.
+    fn of_known_data_tracks(
+        &self,
+        sid: &ParticipantSid,
+        mut choices: BTreeMap<TrackSid, bool>,
+    ) -> BTreeMap<TrackSid, bool> {
+        let Some(session) = self.sessions.get(sid) else { return BTreeMap::new() };
+        let tracks = self.rooms().data_tracks(&session.room);
+        tracks.filter_map(|(_, track)| choices.remove_entry(&track.sid)).collect()
     }
 
     /// Tells a session again which data tracks it receives, if there are any.

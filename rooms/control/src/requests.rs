@@ -140,7 +140,10 @@ impl Control {
             Message::View { tracks, settings } => self.on_view(sid, tracks, settings),
             Message::DisableVideoPause => self.shard(shard, ShardCommand::NeverPauseVideo { peer }),
             Message::KeepPacketTrailers => {
-                self.shard(shard, ShardCommand::KeepPacketTrailers { peer })
+                // Below this level no track announces its trailers, so clients would not read them.
+                if self.log.level() >= Level::STORE {
+                    self.shard(shard, ShardCommand::KeepPacketTrailers { peer });
+                }
             }
             Message::NegotiateChannels(channels) => {
                 self.shard(shard, ShardCommand::NegotiateChannels { peer, channels });
@@ -152,11 +155,8 @@ impl Control {
             Message::Update { request, name, metadata, attributes } => {
                 let action =
                     ParticipantAction::Update { name, metadata, attributes, by_self: true };
-                self.submit_for(
-                    sid,
-                    action,
-                    Continuation::Update { session: sid.clone(), request },
-                );
+                let then = Continuation::Update { session: sid.clone(), request };
+                self.submit_for(sid, action, then);
             }
             Message::UpdateTrack { track, audio_features } => {
                 let action = ParticipantAction::UpdateTrack {

@@ -24,6 +24,11 @@ const QUEUED_BYTES_MAX: usize = 4 << 20;
 /// Older packets are not sent: a newer value is of more use than a late one.
 const AGE_MAX: Duration = Duration::from_millis(200);
 
+/// While packets wait longer than this, each track may have only a few in the queue. So the tracks
+/// that send more than the link has left lose packets, and the others do not.
+const BEHIND_AFTER: Duration = Duration::from_millis(20);
+const PACKETS_WHILE_BEHIND_MAX: usize = 4;
+
 /// A part of a packet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fragment<'a> {
@@ -81,7 +86,7 @@ impl DataQueue {
     }
 
     pub(crate) fn push(&mut self, now: Instant, track: DataTrackId, packet: Bytes) {
-        if u16::try_from(packet.len()).is_err() {
+        if u16::try_from(packet.len()).is_err() || self.exceeds_share(now, track) {
             self.dropped += 1;
             return;
         }
@@ -119,6 +124,12 @@ impl DataQueue {
         Some(sent)
     }
 
+    fn exceeds_share(&self, now: Instant, track: DataTrackId) -> bool {
+        let mut own = self.packets.iter().filter(|queued| queued.track == track);
+        self.packets.front().is_some_and(|first| now.since(first.queued_at) > BEHIND_AFTER)
+            && own.nth(PACKETS_WHILE_BEHIND_MAX - 1).is_some()
+    }
+
     fn pop(&mut self) {
         self.queued_bytes -= self.packets.pop_front().map_or(0, |first| first.packet.len());
         self.number = self.number.wrapping_add(1);
@@ -148,5 +159,28 @@ impl Reassembly {
         self.packet.extend_from_slice(fragment.bytes);
         let is_whole = self.packet.len() == packet_len;
         is_whole.then(|| (fragment.track, std::mem::take(&mut self.packet).into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_track_that_floods_a_link_takes_no_packet_from_another() {
+        let (flood, quiet) = (DataTrackId(1), DataTrackId(2));
+        let mut queue = DataQueue::default();
+        let mut sent = Vec::new();
+        // The link takes one packet in a millisecond, and is offered five.
+        for ms in 0..2_000 {
+            let now = Instant(ms * 1_000);
+            (0..5).for_each(|_| queue.push(now, flood, Bytes::from_static(&[0; 1_000])));
+            if ms % 50 == 0 && ms < 1_500 {
+                queue.push(now, quiet, Bytes::from_static(&[0; 1_000]));
+            }
+            sent.extend(queue.send_next(|fragment| fragment.track));
+        }
+        assert_eq!(sent.iter().filter(|track| **track == quiet).count(), 30);
+        assert_eq!(sent.len(), 2_000);
     }
 }

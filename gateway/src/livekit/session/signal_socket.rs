@@ -181,6 +181,8 @@ const fn is_logged(request: &Request) -> bool {
             | Request::SubscriptionPermission(_)
             | Request::StoreDataBlobRequest(_)
             | Request::SyncState(_)
+            | Request::PublishDataTrackRequest(_)
+            | Request::UpdateDataSubscription(_)
             | Request::UpdateAudioTrack(_)
     )
 }

@@ -74,7 +74,12 @@ pub fn room_settings(request: &pb::CreateRoomRequest, defaults: &RoomSettings) -
 /// A participant that left, and why.
 pub fn left_info(participant: &Participant, reason: LeaveReason) -> pb::ParticipantInfo {
     let disconnect_reason = disconnect_reason(reason).into();
-    pb::ParticipantInfo { disconnect_reason, ..participant_info(participant) }
+    // SDKs end a data track only when its publisher is listed without it.
+    pb::ParticipantInfo {
+        disconnect_reason,
+        data_tracks: Vec::new(),
+        ..participant_info(participant)
+    }
 }
 
 /// A track.

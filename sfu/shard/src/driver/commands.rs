@@ -65,7 +65,7 @@ impl Shard {
             }
             Command::RouteDataTrack { track, route } => self.data_routes.set(track, route),
             Command::NegotiateChannels { peer, channels } => {
-                self.negotiate_channels(peer, &channels)
+                self.negotiate_channels(peer, &channels);
             }
             Command::KeepPacketTrailers { peer } => self.keep_packet_trailers(peer),
             Command::Tap { tap, out } => self.open_tap(tap, out),

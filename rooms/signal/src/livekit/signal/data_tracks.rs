@@ -132,9 +132,15 @@ impl Signal {
         }
     }
 
-    /// Takes over the tracks of a session that another node hosted.
-    pub(super) fn restore_data_tracks(&mut self, me: &Participant) {
+    /// Takes over the tracks of a session that another node hosted. The client may still wait for
+    /// that node's answer about one.
+    pub(super) fn restore_data_tracks(&mut self, me: &Participant, state: &pb::SyncState) {
         for track in me.data_tracks.values() {
+            let mut known =
+                state.publish_data_tracks.iter().filter_map(|known| known.info.as_ref());
+            if !known.any(|info| info.sid == track.sid.as_str()) {
+                self.send_data_track_published(track);
+            }
             self.data_tracks.insert(track.spec.handle, OwnDataTrack::Published(track.clone()));
         }
     }
@@ -146,9 +152,7 @@ impl Signal {
         for (handle, own) in std::mem::take(&mut self.data_tracks) {
             let own = match (own, in_room.remove(&handle)) {
                 (OwnDataTrack::Requested(_), Some(track)) => {
-                    let info = Some(data_track::info(track));
-                    let response = pb::PublishDataTrackResponse { info };
-                    self.send(Response::PublishDataTrackResponse(response));
+                    self.send_data_track_published(track);
                     OwnDataTrack::Published(track.clone())
                 }
                 (OwnDataTrack::Moving(_), Some(track)) => OwnDataTrack::Published(track.clone()),
@@ -220,6 +224,11 @@ impl Signal {
 
     fn send_data_track_message(&mut self, message: DataTrackMessage) {
         self.send_to_node(Message::DataTracks(message));
+    }
+
+    fn send_data_track_published(&mut self, track: &DataTrack) {
+        let response = pb::PublishDataTrackResponse { info: Some(data_track::info(track)) };
+        self.send(Response::PublishDataTrackResponse(response));
     }
 
     fn send_data_track_ended(&mut self, info: pb::DataTrackInfo) {

@@ -349,9 +349,13 @@ impl Signal {
             participant: Some(self.info(&moved.participant)),
             other_participants: others.map(convert::participant_info).collect(),
         };
+        let publishers = response.other_participants.iter();
+        let publishers = publishers.filter(|info| !info.data_tracks.is_empty()).cloned().collect();
         let token = Box::new(self.fresh_token(now));
         let sid = self.me.sid.clone();
         self.outputs.push_back(Output::Moved { sid, response: Box::new(response), token });
+        // The Rust SDK reads data tracks from updates, and not from the move.
+        self.update(publishers);
         self.move_data_tracks();
     }
 

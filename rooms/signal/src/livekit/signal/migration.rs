@@ -74,7 +74,7 @@ impl Signal {
         };
         self.outputs.push_back(Output::Migrate(Box::new(client)));
         self.configure_downlink();
-        self.restore_data_tracks(&participant);
+        self.restore_data_tracks(&participant, &state);
         let tracks = state.track_sids_disabled.iter().map(|sid| sid.as_str().into()).collect();
         let settings = ViewSettings { disabled: true, ..ViewSettings::default() };
         self.send_to_node(Message::View { tracks, settings });

@@ -291,7 +291,8 @@ impl Signal {
             self.me.permission = me.permission.clone();
             self.me.description = Description::of(me);
         }
-        infos.extend(departed.into_values());
+        // Clients know others by identity, so one that has joined again must come last.
+        let infos: Vec<_> = departed.into_values().chain(infos).collect();
         if !infos.is_empty() {
             self.send(Response::Update(pb::ParticipantUpdate { participants: infos }));
         }

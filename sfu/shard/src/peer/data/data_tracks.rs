@@ -1,38 +1,43 @@
 //! The channel that carries a client's data tracks. A client that is behind loses whole frames, so
 //! that what it does get is recent and of use.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeSet, VecDeque},
+    time::Duration,
+};
 
 use proto::time::Instant;
 use str0m::{Rtc, channel::ChannelId};
 
-use super::allowance::AdaptiveWindow;
 use crate::data_track::DataTrackHeader;
 
-/// A frame starts only if the client takes what is buffered within this time, which includes the
-/// round trip of its acknowledgements.
-const BUFFERED_FOR_MAX: Duration = Duration::from_millis(500);
+/// No frame starts while the client has not acknowledged what was written this long ago.
+const BEHIND_AFTER: Duration = Duration::from_millis(500);
+
+/// Packets that are written within this time share a [`Mark`].
+const MARK_EVERY: Duration = Duration::from_millis(50);
 
 /// Bytes that SCTP holds of data tracks at most, also within a frame. The reliable channel shares
 /// its buffer of 2 MiB, and needs the rest.
 const BUFFERED_BYTES_MAX: usize = 768 * 1024;
 
-/// The channel, and what is known of the client's pace.
-#[derive(Debug)]
+/// The channel, and how far the client is behind.
+#[derive(Debug, Default)]
 pub(in crate::peer) struct DataTrackChannel {
     pub(in crate::peer) id: Option<ChannelId>,
-    may_buffer: AdaptiveWindow,
-    /// What SCTP held after the last packet.
-    buffered: usize,
+    /// Bytes written since the beginning.
+    written: u64,
+    /// When the unacknowledged bytes were written, oldest first.
+    marks: VecDeque<Mark>,
     /// Handles of the tracks whose current frame has lost a packet.
     broken: BTreeSet<u16>,
 }
 
-impl Default for DataTrackChannel {
-    fn default() -> Self {
-        let may_buffer = AdaptiveWindow::of(BUFFERED_FOR_MAX);
-        Self { id: None, may_buffer, buffered: 0, broken: BTreeSet::new() }
-    }
+/// The bytes up to `end` that no earlier mark covers were written from `at` on.
+#[derive(Debug)]
+struct Mark {
+    at: Instant,
+    end: u64,
 }
 
 impl DataTrackChannel {
@@ -57,21 +62,29 @@ impl DataTrackChannel {
         header: DataTrackHeader,
         len: usize,
     ) -> bool {
-        self.may_buffer.on_passed(now, self.buffered.saturating_sub(buffered));
-        if buffered == 0 {
-            self.may_buffer.rest();
+        let acknowledged = self.written.saturating_sub(buffered as u64);
+        while self.marks.front().is_some_and(|mark| mark.end <= acknowledged) {
+            self.marks.pop_front();
         }
-        self.may_buffer.begin(now);
+        let is_behind = self.marks.front().is_some_and(|mark| now.since(mark.at) > BEHIND_AFTER);
 
         let was_broken = self.broken.remove(&header.handle);
-        let is_of_use =
-            if header.starts_frame { buffered < self.may_buffer.bytes() } else { !was_broken };
+        let is_of_use = if header.starts_frame { !is_behind } else { !was_broken };
         let is_admitted = is_of_use && buffered + len <= BUFFERED_BYTES_MAX;
-        if !is_admitted && !header.ends_frame {
+        if is_admitted {
+            self.mark(now, len);
+        } else if !header.ends_frame {
             self.broken.insert(header.handle);
         }
-        self.buffered = if is_admitted { buffered + len } else { buffered };
         is_admitted
+    }
+
+    fn mark(&mut self, now: Instant, len: usize) {
+        self.written += len as u64;
+        match self.marks.back_mut() {
+            Some(last) if now.since(last.at) < MARK_EVERY => last.end = self.written,
+            _ => self.marks.push_back(Mark { at: now, end: self.written }),
+        }
     }
 }
 
@@ -81,33 +94,41 @@ mod tests {
 
     const LEN: usize = 16_000;
 
-    /// How many packets of a frame are sent to a client that takes nothing meanwhile.
-    fn sent_of_frame(channel: &mut DataTrackChannel, mut buffered: usize, packets: usize) -> usize {
-        let before = buffered;
+    /// How many packets of a frame are sent while `waiting` earlier ones are not acknowledged.
+    fn sent(channel: &mut DataTrackChannel, at_ms: u64, waiting: usize, packets: usize) -> usize {
+        let mut sent = 0;
         for index in 1..=packets {
             let header = DataTrackHeader {
                 handle: 1,
                 starts_frame: index == 1,
                 ends_frame: index == packets,
             };
-            if channel.admit(Instant(0), buffered, header, LEN) {
-                buffered += LEN;
-            }
+            let buffered = (waiting + sent) * LEN;
+            sent += usize::from(channel.admit(Instant(at_ms * 1_000), buffered, header, LEN));
         }
-        (buffered - before) / LEN
+        sent
     }
 
     #[test]
     fn a_client_that_is_behind_loses_whole_frames_until_it_has_caught_up() {
         let mut channel = DataTrackChannel::default();
-        assert_eq!(sent_of_frame(&mut channel, 0, 20), 20);
-        assert_eq!(sent_of_frame(&mut channel, 20 * LEN, 20), 0);
-        assert_eq!(sent_of_frame(&mut channel, 0, 20), 20);
+        assert_eq!(sent(&mut channel, 0, 0, 10), 10);
+        assert_eq!(sent(&mut channel, 400, 10, 10), 10);
+        assert_eq!(sent(&mut channel, 600, 11, 10), 0);
+        assert_eq!(sent(&mut channel, 700, 10, 10), 10);
+    }
+
+    #[test]
+    fn a_frame_right_behind_a_large_one_is_sent() {
+        let mut channel = DataTrackChannel::default();
+        for at_ms in (0..10_000).step_by(1_000) {
+            assert_eq!(sent(&mut channel, at_ms, 0, 20), 20);
+            assert_eq!(sent(&mut channel, at_ms, 20, 1), 1);
+        }
     }
 
     #[test]
     fn an_endless_frame_does_not_fill_the_buffer_of_reliable_messages() {
-        let sent = sent_of_frame(&mut DataTrackChannel::default(), 0, 1_000);
-        assert_eq!(sent, BUFFERED_BYTES_MAX / LEN);
+        assert_eq!(sent(&mut DataTrackChannel::default(), 0, 0, 1_000), BUFFERED_BYTES_MAX / LEN);
     }
 }

@@ -140,7 +140,7 @@ fn who_comes_back_hears_reconnect_first_then_everything_that_changed() {
     use pb::participant_info::State;
     assert_eq!(
         states,
-        [("ada", State::Active), ("eve", State::Active), ("bob", State::Disconnected)]
+        [("bob", State::Disconnected), ("ada", State::Active), ("eve", State::Active)]
     );
 }
 
