@@ -1,5 +1,8 @@
 // Time from the call that opens a room to the offer of its job and to the assignment, on three nodes.
-// The room is opened at one follower, and the worker is connected to the other. Argument: [rooms, default 200]
+// The rooms are opened at one follower, first one after another and then all in one burst, and they stay open.
+// The worker is connected to the other follower. Argument: [rooms, default 200]
+
+import { loadavg } from "node:os";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
@@ -9,6 +12,15 @@ import { KEY, SECRET } from "../harness/node.mjs";
 
 const rooms = Number(process.argv[2] ?? 200);
 
+function report(title, messages, calledAt) {
+  for (const step of ["availability", "assignment"]) {
+    const ofStep = messages.filter((message) => message.case === step);
+    const delays = ofStep.map(({ value, at }) => at - calledAt.get(value.job.room.name)).sort((a, b) => a - b);
+    const percentile = (share) => delays[Math.floor(share * delays.length)].toFixed(1);
+    console.log(`${title}, ${step}: median ${percentile(0.5)} ms, 95th percentile ${percentile(0.95)} ms`);
+  }
+}
+
 const cluster = await Cluster.start();
 try {
   const leader = cluster.nodes.get(await cluster.leader());
@@ -17,19 +29,20 @@ try {
   const service = new RoomServiceClient(entrance.http, KEY, SECRET);
 
   const calledAt = new Map();
-  for (let number = 0; number < rooms; number += 1) {
-    const name = `room-${number}`;
+  const open = async (name) => {
     calledAt.set(name, performance.now());
     await service.createRoom({ name, agents: [{ agentName: "bench" }] });
     await worker.assignment(name);
-  }
+  };
+  const names = (prefix) => Array.from({ length: rooms }, (_, number) => `${prefix}-${number}`);
 
-  for (const step of ["availability", "assignment"]) {
-    const messages = worker.messages.filter((message) => message.case === step);
-    const delays = messages.map(({ value, at }) => at - calledAt.get(value.job.room.name)).sort((a, b) => a - b);
-    const percentile = (share) => delays[Math.floor(share * delays.length)].toFixed(1);
-    console.log(`${step}: median ${percentile(0.5)} ms, 95th percentile ${percentile(0.95)} ms`);
-  }
+  for (const name of names("single")) await open(name);
+  report("one after another", worker.messages.splice(0), calledAt);
+
+  await Promise.all(names("burst").map(open));
+  report("in one burst", worker.messages.splice(0), calledAt);
+
+  console.log(`load average: ${loadavg()[0].toFixed(1)}`);
   await worker.close();
 } finally {
   await cluster.close();
