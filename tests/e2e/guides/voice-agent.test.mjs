@@ -50,9 +50,9 @@ scenario("the agent greets, answers speech and text, and is there again after a 
 
   const ada = call(node, token, later);
   const { identity: agent } = await ada.reads(/Hello, ada/);
-  await ada.hears(agent);
   ada.do("type good morning");
   await ada.reads(/You said good morning/);
+  await ada.hears(agent);
   ada.do("say Is there anybody in this room who can hear me?");
   assert.equal((await ada.reads(/^something for \d+ seconds/)).identity, "ada");
   assert.equal((await ada.reads(/You said something/)).identity, agent);
@@ -75,6 +75,7 @@ extended("a named agent comes by a token, and another worker replaces it when it
   const second = await startWorker(later, named);
   await first.close();
   const { identity } = await ada.reads(/Hello, ada/, 1);
+  ada.do("type who are you");
   await ada.hears(identity);
   await onlyJob(node, "lesson", { state: "running", identity, detail: "the worker is gone" });
 

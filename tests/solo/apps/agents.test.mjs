@@ -56,15 +56,15 @@ for (const [language, framework] of Object.entries(FRAMEWORKS)) {
     const first = await startWorker(framework, front, AGENT, later);
     const ada = call(followers[1], await tokenWithAgent(room, "ada"), later);
     const { identity: agent } = await ada.reads(/Hello, ada/);
-    await ada.hears(agent);
     assert.equal(await whoAnswers(ada, "good morning"), agent);
+    await ada.hears(agent);
 
     await startWorker(framework, front, AGENT, later);
     await first.close();
     const { identity: successor } = await ada.reads(/Hello, ada/, 1);
     assert.notEqual(successor, agent);
-    await ada.hears(successor);
     assert.equal(await whoAnswers(ada, "who are you"), successor);
+    await ada.hears(successor);
 
     await ada.hangUp();
     await until("the worker to report that it has no job", async () => {
@@ -83,6 +83,7 @@ for (const [language, framework] of Object.entries(FRAMEWORKS)) {
     const ada = call(lasting, await joinToken(room, "ada"), later);
     await dispatches.createDispatch(room, AGENT);
     const { identity: agent } = await ada.reads(/Hello, ada/);
+    await whoAnswers(ada, "good morning");
     await ada.hears(agent);
     const { id } = await onlyJob(lasting, room, { state: "running" });
 

@@ -72,8 +72,8 @@ extended("the components show a camera, a chat, and what a voice assistant does 
   await ada.evaluate(() => window.assistantStates.splice(0));
   await chat(ada, "good morning");
   await shows(ben, ".lk-chat-messages", /ada.*good morning/);
+  await until("the assistant to speak", () => ada.evaluate(() => window.assistantStates.includes("speaking")));
   await shows(ada, "#assistant[data-state=listening]", /You said good morning/);
-  assert.ok((await ada.evaluate(() => window.assistantStates)).includes("speaking"));
 
   await ada.locator("button[data-lk-source=camera]").click();
   await until("ada's camera to be off in ben's page", () => {
