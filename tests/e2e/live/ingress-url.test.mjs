@@ -21,8 +21,8 @@ const shared = stage();
 const STREAM = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "15", "-c:a", "aac"];
 /** As FFmpeg usually makes MP4 files: with B-frames, rare key frames, and the index at the end. */
 const FILE = ["-c:v", "libx264", "-preset", "veryfast", "-pix_fmt", "yuv420p", "-g", "9999", "-sc_threshold", "0", "-c:a", "aac"];
-/** Filled up to 250 kB a second, so that two seconds are more than a node reads at once. */
-const FILLED = ["-b:v", "2M", "-maxrate", "2M", "-bufsize", "200k", "-x264-params", "nal-hrd=vbr:filler=1"];
+/** Filled up to 375 kB a second, so that two seconds are more than a node reads at once. */
+const FILLED = ["-b:v", "3M", "-maxrate", "3M", "-bufsize", "200k", "-x264-params", "nal-hrd=vbr:filler=1"];
 const CODING = { "show.m3u8": [...STREAM, "-hls_time", "1", "-hls_playlist_type", "vod"], "show.flv": STREAM, "show.mp4": FILE };
 
 /** Serves so many seconds of video with a tone under one of those names. With `?ranges` it answers range requests. */
@@ -40,7 +40,7 @@ async function serveShow(room, name, seconds, more = []) {
     asked.push(basename(pathname));
     const bytes = await readFile(join(folder, basename(pathname))).catch(() => null);
     if (!bytes) return response.writeHead(404).end();
-    if (!searchParams.has("ranges")) return response.writeHead(200, { "content-length": bytes.length }).end(bytes);
+    if (!searchParams.has("ranges") || !request.headers.range) return response.writeHead(200, { "content-length": bytes.length }).end(bytes);
     const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range)[1]);
     return response.writeHead(206, { "content-range": `bytes ${from}-${bytes.length - 1}/${bytes.length}` }).end(bytes.subarray(from));
   });
@@ -59,6 +59,7 @@ async function padMedia(path) {
 }
 
 const client = (node) => new IngressClient(node.http, KEY, SECRET);
+const rooms = () => new RoomServiceClient(shared.node.http, KEY, SECRET);
 const create = (node, room, url) => client(node).createIngress(IngressInput.URL_INPUT, { url, roomName: room, participantIdentity: "show" });
 
 function reaches(ingressId, status) {
@@ -88,12 +89,13 @@ async function play(room, later, name, query = "", more = []) {
   const show = later(await serveShow(room, name, 2, more));
   const { ingressId } = await create(shared.node, room, `${show.url}/${name}${query}`);
   await reaches(ingressId, Status.ENDPOINT_COMPLETE);
-  await until("the show to leave", async () => (await new RoomServiceClient(shared.node.http, KEY, SECRET).listParticipants(room)).length === 0);
+  await until("the show to leave", async () => (await rooms().listParticipants(room)).length === 0);
   return show.asked;
 }
 
 scenario("a playlist is played once, from its first segment to its last", shared, async ({ room, later }) => {
   assert.deepEqual(await play(room, later, "show.m3u8"), ["show.m3u8", "show0.ts", "show1.ts"]);
+  assert.equal((await rooms().listRooms([room])).length, 1, "the show has opened the room before it left");
 });
 
 scenario("an MP4 file with B-frames is seen and heard from its only key frame on", shared, ({ room, later }) => watch(room, later, "show.mp4"));
