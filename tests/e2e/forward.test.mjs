@@ -1,18 +1,23 @@
 // ForwardParticipant on three nodes: a speaker is heard in rooms that she has not joined.
 
 import { strict as assert } from "node:assert";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
 
 import { ParticipantInfo_KindDetail as KindDetail } from "@livekit/protocol";
-import { RoomServiceClient } from "livekit-server-sdk";
+import { EgressClient, EgressStatus, EncodedFileOutput, RoomServiceClient } from "livekit-server-sdk";
 
+import { Browser } from "../harness/browser.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 import { Webhooks } from "../harness/webhook.mjs";
+import { tones } from "./live/kit/media-file.mjs";
 
 const shared = stage({ node: false });
+const TONE_HERTZ = 440;
 
 const service = (node) => new RoomServiceClient(node.http, KEY, SECRET);
 const ofAda = (event) => event.identity === "ada";
@@ -25,7 +30,8 @@ async function startCluster(later, place) {
 
 /** Waits until a listener has been told of an event of Ada's so many times. */
 function toldTimes(listener, name, times) {
-  return until(`${listener.identity} to be told ${name} ${times} times`, async () => (await listener.ask("events", { name })).filter(ofAda).length >= times);
+  const events = () => listener.events?.(name) ?? listener.ask("events", { name });
+  return until(`${listener.identity} to be told ${name} ${times} times`, async () => (await events()).filter(ofAda).length >= times);
 }
 
 scenario("a forwarded speaker is heard in two rooms, until one removes her and until she leaves", shared, async ({ room, later }) => {
@@ -35,8 +41,8 @@ scenario("a forwarded speaker is heard in two rooms, until one removes her and u
   const [one, two, three] = (await startCluster(later, () => ({ env }))).all;
   const rooms = service(three);
   const [near, far] = [`${room}-near`, `${room}-far`];
-  const join = async (...how) => later(await PythonParticipant.join(...how));
-  const [ada, ben, cleo] = await Promise.all([join(one, room, "ada", { publish: ["microphone"] }), join(one, near, "ben"), join(two, far, "cleo")]);
+  const enter = async (...how) => later(await PythonParticipant.join(...how));
+  const [ada, ben, cleo] = await Promise.all([enter(one, room, "ada", { publish: ["microphone"] }), enter(one, near, "ben"), enter(two, far, "cleo")]);
   // Only changes of speakers are sent, so she speaks before she is forwarded.
   await ada.event("activeSpeakersChanged", ({ identities }) => identities.includes("ada"));
 
@@ -90,4 +96,33 @@ extended("a forwarding outlasts the restart of other nodes, and ends with the sp
   await one.end();
   await ben.event("participantDisconnected", ofAda);
   await until("the hall to be without her", async () => (await service(three).listParticipants(hall)).length === 1);
+});
+
+extended("a browser and a recording of the destination get a forwarded speaker", shared, async ({ room, later }) => {
+  const [one, two] = (await startCluster(later)).all;
+  const hall = `${room}-hall`;
+  const chromium = later(await Browser.lightChromium());
+  const ben = later(await chromium.join(two, hall, "ben"));
+  const ada = later(await PythonParticipant.join(one, room, "ada"));
+  await service(one).forwardParticipant(room, "ada", hall);
+
+  await ada.ask("publish", { source: "microphone", hertz: TONE_HERTZ });
+  await ben.hears("ada");
+  await service(two).removeParticipant(hall, "ada");
+  await ben.event("participantDisconnected", ofAda);
+  await service(two).forwardParticipant(room, "ada", hall);
+  await toldTimes(ben, "trackSubscribed", 2);
+  await ben.hears("ada");
+
+  const egresses = new EgressClient(two.http, KEY, SECRET);
+  const file = new EncodedFileOutput({ filepath: "hall.mp4" });
+  const { egressId } = await egresses.startRoomCompositeEgress(hall, { file }, { audioOnly: true });
+  await until("the egress to run", async () => (await egresses.listEgress({ egressId }))[0].status === EgressStatus.EGRESS_ACTIVE);
+
+  // An egress runs on the node that carries its room's tracks.
+  const folder = join(one.data, "data/recordings");
+  await until("her tone to be recorded", async () => {
+    const piece = (await readdir(folder)).find((name) => name.endsWith(".part"));
+    return piece && (await tones(join(folder, piece), [TONE_HERTZ]))[0].length === 1;
+  });
 });
