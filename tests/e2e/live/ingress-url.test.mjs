@@ -85,8 +85,8 @@ async function watch(room, later, name) {
 }
 
 /** Plays a short show to its end, and returns what its server was asked for. */
-async function play(room, later, name, query = "", more = []) {
-  const show = later(await serveShow(room, name, 2, more));
+async function play(room, later, name, { seconds = 2, query = "", more = [] }) {
+  const show = later(await serveShow(room, name, seconds, more));
   const { ingressId } = await create(shared.node, room, `${show.url}/${name}${query}`);
   await reaches(ingressId, Status.ENDPOINT_COMPLETE);
   await until("the show to leave", async () => (await rooms().listParticipants(room)).length === 0);
@@ -94,18 +94,19 @@ async function play(room, later, name, query = "", more = []) {
 }
 
 scenario("a playlist is played once, from its first segment to its last", shared, async ({ room, later }) => {
-  assert.deepEqual(await play(room, later, "show.m3u8"), ["show.m3u8", "show0.ts", "show1.ts"]);
+  const asked = await play(room, later, "show.m3u8", { seconds: 6 });
+  assert.deepEqual(asked, ["show.m3u8", ...[0, 1, 2, 3, 4, 5].map((index) => `show${index}.ts`)]);
   assert.equal((await rooms().listRooms([room])).length, 1, "the show has opened the room before it left");
 });
 
 scenario("an MP4 file with B-frames is seen and heard from its only key frame on", shared, ({ room, later }) => watch(room, later, "show.mp4"));
 
 scenario("an MP4 file takes a request for its head, its index and its frames", shared, async ({ room, later }) => {
-  assert.deepEqual(await play(room, later, "show.mp4", "?ranges", FILLED), Array(3).fill("show.mp4"));
+  assert.deepEqual(await play(room, later, "show.mp4", { query: "?ranges", more: FILLED }), Array(3).fill("show.mp4"));
 });
 
 extended("a server without ranges sends an MP4 file twice", shared, async ({ room, later }) => {
-  assert.deepEqual(await play(room, later, "show.mp4", "", FILLED), Array(2).fill("show.mp4"));
+  assert.deepEqual(await play(room, later, "show.mp4", { more: FILLED }), Array(2).fill("show.mp4"));
 });
 
 extended("a playlist is seen and heard", shared, ({ room, later }) => watch(room, later, "show.m3u8"));

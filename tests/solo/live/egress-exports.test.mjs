@@ -196,7 +196,7 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   const { livePlaylistLocation } = started[0].segmentResults[0];
   const live = await listing(livePlaylistLocation, 2);
   assert.doesNotMatch(live.text, /ENDLIST/);
-  assert.deepEqual((await inspect(await joined(livePlaylistLocation, ["part_init_0.mp4", ...live.segments]))).codecs, ["h264", "aac"]);
+  const played = await joined(livePlaylistLocation, ["part_init_0.mp4", ...live.segments]);
   await Promise.all([ada.ask("leave"), bob.ask("leave")]);
   const results = await Promise.all(started.map(({ egressId }) => completed(node, egressId)));
   const [person, dubbed, audio, video] = await Promise.all(results.map(fileOf));
@@ -216,6 +216,7 @@ scenario("a participant and tracks are recorded alone, until they leave", shared
   assert.equal(playlistLocation, `s3://archive/${room}/hls/index.m3u8`);
   assert.ok(Math.abs(hls.seconds - person.seconds) < 0.2);
   assert.ok(segmentCount >= 3);
+  assert.deepEqual((await inspect(played)).codecs, ["h264", "aac"]);
   assert.match((await listing(livePlaylistLocation, 3)).text, /ENDLIST/);
   assert.equal(keys.filter((key) => /hls\/part_\d{5}\.m4s$/.test(key)).length, Number(segmentCount));
 
