@@ -23,7 +23,8 @@ const TYPES = { ".css": "text/css", ".js": "text/javascript" };
 async function serveApp() {
   const entry = join(appsFolder(), "conference.jsx");
   const { build } = createRequire(entry)("esbuild");
-  const { outputFiles } = await build({ entryPoints: [entry], bundle: true, jsx: "automatic", outfile: "app.js", write: false });
+  const options = { bundle: true, minify: true, jsx: "automatic", outfile: "app.js", write: false };
+  const { outputFiles } = await build({ entryPoints: [entry], ...options });
 
   const server = createServer((request, response) => {
     const file = outputFiles.find(({ path }) => path.endsWith(request.url));
