@@ -17,6 +17,8 @@ const shared = stage({ node: { config: "[chat.limits]\nbackend_per_second = 1000
 const ECHO = process.env.ECHO_SERVER ?? join(dirname(STOA), "examples/echo");
 /** How long schemathesis may search. */
 const SEARCH_S = Number(process.env.SEARCH_S ?? 120);
+/** How long it may take to start, and to finish the cases that it has begun. */
+const BESIDE_SEARCH_MS = 240_000;
 
 /**
  * What is not asked: whether a request that fits the document is accepted (most name users and groups that are not
@@ -80,7 +82,7 @@ extended("schemathesis finds no answer that the OpenAPI document does not tell o
   assert.equal(node.child.exitCode, null);
   const panics = node.log.filter((line) => line.includes("panicked"));
   assert.deepEqual(panics, []);
-});
+}, { timeoutMs: SEARCH_S * 1_000 + BESIDE_SEARCH_MS });
 
 /** What Autobahn says of the socket beside OK, and why it stays so. */
 const KNOWN = {
