@@ -125,12 +125,13 @@ async function decoded(inputs, audioFilter, hasAudio) {
 }
 
 /** What a player gets. It plays audio samples one after the other, whatever their timestamps say. */
-async function served(hls) {
+async function served(hls, hasAudio) {
   const streams = await streamsOf(hls);
-  const paths = await Promise.all([...new Set([streams[0], streams.at(-1)])].map(saved));
+  // The last stream of a silent HEVC file is its second video.
+  const paths = await Promise.all((hasAudio ? [streams[0], streams.at(-1)] : [streams[0]]).map(saved));
   const firstPacket = async (path) => (await ffprobe(path, "-show_packets", "-read_intervals", "%+#1")).packets[0];
   const [videoStart, audioStart] = (await Promise.all(paths.map(firstPacket))).map((packet) => Number(packet.dts_time));
-  const { frames, beep, audioEnd } = await decoded(paths.flatMap((path) => ["-i", path]), "anull", paths.length > 1);
+  const { frames, beep, audioEnd } = await decoded(paths.flatMap((path) => ["-i", path]), "anull", hasAudio);
 
   // FFmpeg delays reordered frames of fragments. The packager presents the first when it is decoded.
   const shift = videoStart - frames[0].time;
@@ -179,7 +180,7 @@ async function check(seed) {
   const seconds = Math.max(original.frames.at(-1).time + frameS, original.audioEnd ?? 0);
 
   const library = new LibraryClient(shared.node);
-  const playback = async () => served(library.url((await library.play(id)).hls));
+  const playback = async () => served(library.url((await library.play(id)).hls), file.audio !== undefined);
   const { id, state, fault, info } = await library.upload(path);
   assert.equal(state, "ready", `${what}: ${JSON.stringify(fault)}`);
   assert.ok(Math.abs(info.duration - seconds) <= START_GAP_S, `${what}: the duration is ${info.duration}, not ${seconds}`);
