@@ -85,7 +85,11 @@ impl Connection {
     /// window update.
     pub(crate) fn apply_backpressure(&mut self, now: Instant) -> bool {
         let is_full = self.channels.intake.is_full(now);
-        self.keys.acks().shut(is_full)
+        let mut acks = self.keys.acks();
+        if is_full {
+            acks.narrow(self.channels.intake.allowance());
+        }
+        acks.shut(is_full)
     }
 
     /// Checks whether the client is below the minimum data rate.
