@@ -123,6 +123,8 @@ export class Chatter {
     /** How often each message was pushed, by `conversation/seq`. */
     this.pushed = new Map();
     this.faults = [];
+    /** The `rid`s of acknowledgements. They get an answer only if they are refused. */
+    this.acks = new Set();
     /** The last frames, for evidence. */
     this.log = [];
     this.identity = user;
@@ -214,6 +216,11 @@ export class Chatter {
   }
 
   answered({ rid, push, error, ...body }) {
+    if (error?.name === "RateLimited" && this.acks.delete(rid)) {
+      // The next acknowledgement repeats it.
+      this.acked = 0;
+      return;
+    }
     const waiting = this.waiting.get(rid);
     if (!waiting) return void this.faults.push(new Error(`an answer to ${rid}, which was not asked`));
     this.waiting.delete(rid);
@@ -228,6 +235,7 @@ export class Chatter {
     if (this.handled === this.acked || this.closed !== undefined) return;
     this.acked = this.handled;
     this.tell({ ack: { push: `${this.handled}` } });
+    this.acks.add(this.rid);
   }
 
   /** The messages of a conversation, without gaps from the first one known. */
