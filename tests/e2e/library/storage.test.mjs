@@ -85,9 +85,12 @@ scenario("a lost disk's copy is replaced, and a node that missed a deletion catc
   await victim.node.end("SIGKILL");
   await rm(join(victim.node.data, "data/library"), { recursive: true });
   await revive(cluster, victim.node);
-  await until("the lost copy to be replaced", async () => (await holders(clients)).length >= 2);
+  // A second look could miss the new copy while it is moved into its folder.
+  const [absent, present] = await until("the lost copy to be replaced", async () => {
+    const found = await holders(clients);
+    return found.length >= 2 && found;
+  });
 
-  const [absent, present] = await holders(clients);
   await absent.node.end("SIGKILL");
   await until("the asset to be deleted", async () => [200, 404].includes((await present.send("DELETE", `/v1/assets/${id}`)).status));
   await revive(cluster, absent.node);
