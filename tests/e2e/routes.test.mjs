@@ -148,6 +148,7 @@ scenario("the token of another room's host is refused on every route", shared, a
   const ingress = await create("POST /v1/rooms/{room}/ingress", { input: "whip" });
   const egress = await create("POST /v1/rooms/{room}/egress", { identity: "olga", transcode: false });
   const ofRoom = { name: ROOM, names: [ROOM], room: ROOM, room_name: ROOM, identity: "olga", layout: "grid", file: { filepath: "track.ogg" }, track_id: "TR_1", audio_track_id: "TR_1", ingress_id: ingress.id, egress_id: egress.id };
+  Object.assign(ofRoom, { template: {}, outputs: [{ file: { filepath: "talk.mp4" } }] });
 
   const wrong = [];
   for (const [number, route] of (await guardedRoutes()).entries()) {
