@@ -85,11 +85,7 @@ impl Connection {
     /// window update.
     pub(crate) fn apply_backpressure(&mut self, now: Instant) -> bool {
         let is_full = self.channels.intake.is_full(now);
-        let mut acks = self.keys.acks();
-        if is_full {
-            acks.narrow(self.channels.intake.allowance());
-        }
-        acks.shut(is_full)
+        self.keys.acks().shut(is_full)
     }
 
     /// Checks whether the client is below the minimum data rate.

@@ -113,11 +113,6 @@ impl ReceiveQueue {
         self.is_shut
     }
 
-    /// How many bytes the client may be ahead of its receivers.
-    pub(crate) const fn allowance(&self) -> usize {
-        self.ahead.bytes()
-    }
-
     /// Whether the client has no messages in flight.
     pub(crate) fn is_idle(&self) -> bool {
         let is_empty = self.reliable.queue.is_empty() && self.lossy.queue.is_empty();
