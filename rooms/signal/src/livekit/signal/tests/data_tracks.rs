@@ -40,7 +40,7 @@ fn update(handles: &[u16]) -> SessionEvent {
     SessionEvent::Participants(vec![ada])
 }
 
-/// What the client was told of its own tracks.
+/// What the client knows of its own tracks.
 fn told(bench: &Bench) -> Vec<String> {
     let told = bench.sent.iter().filter_map(|response| match response {
         Response::PublishDataTrackResponse(it) => Some(format!("+{}", it.info.as_ref()?.sid)),
