@@ -71,6 +71,11 @@ impl Demuxer {
         Ok(())
     }
 
+    /// Learns that bytes are missing before the next input.
+    pub fn handle_loss(&mut self) {
+        self.bytes.clear();
+    }
+
     /// The next unit that is whole.
     pub fn poll_unit(&mut self) -> Option<Unit> {
         self.units.pop_front()
