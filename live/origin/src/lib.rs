@@ -7,7 +7,8 @@
 //! Codemap: [`registry`] streams, their publishers and viewers; [`http`] playback endpoints; `flv`
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
-//! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors.
+//! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
+//! [`TsPublisher`] transport streams.
 
 pub mod clock;
 mod connect;
@@ -21,8 +22,10 @@ mod request;
 pub mod rtmp;
 pub mod rtsp;
 pub mod supervisor;
+mod ts_publisher;
 
 pub use connect::Dialer;
 pub use error::Error;
 pub use hls::Hls;
 pub use registry::StreamRegistry;
+pub use ts_publisher::{TsPublishError, TsPublisher};
