@@ -159,6 +159,100 @@ pub enum Unit {
     Data(Bytes),
 }
 
+/// Audio codecs of cameras and older encoders, which no output carries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LegacyCodec {
+    /// G.711 A-law (ITU-T G.711), one byte a sample.
+    Alaw(PcmFormat),
+    /// G.711 mu-law.
+    Mulaw(PcmFormat),
+    /// MP3 or MP2 (ISO/IEC 11172-3, 13818-3). The header of each frame has layer and format.
+    Mpeg,
+}
+
+impl LegacyCodec {
+    /// The common name, for operators.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Alaw(_) | Self::Mulaw(_) => "G.711",
+            Self::Mpeg => "MP3 or MP2",
+        }
+    }
+}
+
+/// The format of audio that has no headers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PcmFormat {
+    /// Samples a second.
+    pub rate_hz: u32,
+    /// 1 or 2, interleaved.
+    pub channels: u8,
+}
+
+impl PcmFormat {
+    /// 8 kHz and one channel: G.711 unless its container says otherwise.
+    pub const TELEPHONE: Self = Self { rate_hz: 8_000, channels: 1 };
+}
+
+/// Audio that must be transcoded to AAC before it becomes part of a stream.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LegacyAudio {
+    /// The codec.
+    pub codec: LegacyCodec,
+    /// When the first sample, or the first frame that begins in `data`, is heard, on the clock of
+    /// the publisher's other frames.
+    pub pts: Time,
+    /// The payload of a tag, a PES packet or an RTP packet. It need not begin or end with a frame.
+    /// Empty in an [announcement](Self::announcement).
+    pub data: Bytes,
+}
+
+impl LegacyAudio {
+    /// Says that such audio will come. Before the first video frame, it makes the stream begin
+    /// with both tracks.
+    #[must_use]
+    pub const fn announcement(codec: LegacyCodec) -> Self {
+        Self { codec, pts: Time(0), data: Bytes::new() }
+    }
+}
+
+/// What a demuxer reads of a publisher's stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Demuxed {
+    /// A piece that passes through.
+    Unit(Unit),
+    /// Audio that is transcoded first.
+    LegacyAudio(LegacyAudio),
+}
+
+impl Demuxed {
+    /// The unit, for readers that transcode nothing.
+    #[must_use]
+    pub fn into_unit(self) -> Option<Unit> {
+        match self {
+            Self::Unit(unit) => Some(unit),
+            Self::LegacyAudio(_) => None,
+        }
+    }
+
+    /// When it is decoded; `None`: it is no frame.
+    #[must_use]
+    pub const fn dts(&self) -> Option<Time> {
+        match self {
+            Self::Unit(Unit::Frame(frame)) => Some(frame.dts),
+            Self::LegacyAudio(audio) if !audio.data.is_empty() => Some(audio.pts),
+            Self::Unit(_) | Self::LegacyAudio(_) => None,
+        }
+    }
+}
+
+impl From<Unit> for Demuxed {
+    fn from(unit: Unit) -> Self {
+        Self::Unit(unit)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::Time;
