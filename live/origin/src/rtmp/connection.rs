@@ -1,6 +1,14 @@
 //! Inbound RTMP connection of a publisher or player.
 
-use std::{io, net::IpAddr, time::Duration};
+use std::{
+    future::poll_fn,
+    io,
+    mem::MaybeUninit,
+    net::IpAddr,
+    pin::Pin,
+    task::{Context, Poll, ready},
+    time::Duration,
+};
 
 use live_core::{
     gop_cache::{Chunk, PlayerAudio},
@@ -10,18 +18,20 @@ use live_core::{
 };
 use socket2::SockRef;
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    io::{AsyncReadExt as _, AsyncWriteExt as _, ReadBuf},
     net::TcpStream,
     time::timeout,
 };
+use tokio_rustls::TlsAcceptor;
 
-use super::batch::Batch;
+use super::{batch::Batch, transport::Transport};
 use crate::{
     StreamRegistry,
     registry::{Publisher, StreamError, Viewer},
 };
 
-/// Deadline for a new connection to request publish or play, however slowly it sends.
+/// Deadline for a new connection to finish its TLS handshake, and then to request publish or play,
+/// however slowly it sends.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// A publisher that sends neither audio nor video for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
@@ -47,17 +57,32 @@ enum Fault {
     Refused,
 }
 
-struct Connection {
-    socket: TcpStream,
+struct Connection<T> {
+    socket: T,
     server: Server,
     buffer: Vec<u8>,
     write_timeout: Duration,
 }
 
+/// Serves an RTMPS connection to its end.
+pub(super) async fn serve_tls(
+    acceptor: TlsAcceptor,
+    socket: TcpStream,
+    address: IpAddr,
+    registry: StreamRegistry,
+) {
+    let handshake = timeout(REQUEST_TIMEOUT, acceptor.accept(socket)).await;
+    match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
+        Ok(socket) => serve(socket, address, registry).await,
+        Err(error) => {
+            metrics::counter!("stoa_rtmps_handshake_failures_total").increment(1);
+            tracing::debug!(%address, %error, "RTMPS handshake failed");
+        }
+    }
+}
+
 /// Serves a connection to its end.
-pub(super) async fn serve(socket: TcpStream, address: IpAddr, registry: StreamRegistry) {
-    metrics::counter!("stoa_rtmp_connections_total").increment(1);
-    let _ = socket.set_nodelay(true);
+pub(super) async fn serve<T: Transport>(socket: T, address: IpAddr, registry: StreamRegistry) {
     let buffer = vec![0; READ_BYTES_FEW];
     let write_timeout = registry.write_timeout();
     let mut connection = Connection { socket, server: Server::default(), buffer, write_timeout };
@@ -71,7 +96,7 @@ pub(super) async fn serve(socket: TcpStream, address: IpAddr, registry: StreamRe
     tracing::debug!(%address, %fault, "RTMP connection closed");
 }
 
-impl Connection {
+impl<T: Transport> Connection<T> {
     async fn run(&mut self, address: IpAddr, registry: &StreamRegistry) -> Result<(), Fault> {
         loop {
             let event =
@@ -185,7 +210,7 @@ impl Connection {
         self.server.accept();
         self.buffer = Vec::new();
         // Without it the kernel keeps more for slow players; nothing else changes.
-        let _ = SockRef::from(&self.socket).set_tcp_notsent_lowat(WAITING_BYTES_MAX);
+        let _ = SockRef::from(self.socket.tcp()).set_tcp_notsent_lowat(WAITING_BYTES_MAX);
         self.flush().await?;
         let mut batch = Batch::default();
         let mut begun = false;
@@ -198,9 +223,9 @@ impl Connection {
                     }
                     batch.push(chunk.rtmp(audio).clone());
                 }
-                ready = self.socket.readable() => {
-                    ready?;
-                    if self.read_player_input()? {
+                read = poll_fn(|context| self.poll_player_input(context)) => {
+                    read?;
+                    if self.has_player_stopped()? {
                         break;
                     }
                     self.flush().await?;
@@ -213,8 +238,12 @@ impl Connection {
                 batch.push(chunk.rtmp(audio).clone());
             }
             while !batch.is_empty() {
-                let written = timeout(self.write_timeout, batch.write(&mut self.socket)).await;
-                written.map_err(|_| Fault::Slow)??;
+                let write = async {
+                    batch.write(&mut self.socket).await?;
+                    // TLS keeps what the socket did not take at once.
+                    self.socket.flush().await
+                };
+                timeout(self.write_timeout, write).await.map_err(|_| Fault::Slow)??;
             }
         }
         self.server.finish();
@@ -223,16 +252,23 @@ impl Connection {
         Ok(())
     }
 
-    /// Handles the little input that a player sends. `true`: it has stopped playing.
-    fn read_player_input(&mut self) -> Result<bool, Fault> {
-        // Here and not in the connection: thousands of players would keep it for nothing.
-        let mut buffer = [0; 2_048];
-        match self.socket.try_read(&mut buffer) {
-            Ok(0) => return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into()),
-            Ok(count) => self.server.handle_input(buffer.get(..count).unwrap_or_default()),
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(false),
-            Err(error) => return Err(error.into()),
+    /// Passes the little that a player sends to the protocol.
+    fn poll_player_input(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // Here and not in the connection: thousands of players would keep it for nothing. It is not
+        // zeroed, since this runs for every chunk that is sent.
+        let mut buffer = [MaybeUninit::uninit(); 2_048];
+        let mut buffer = ReadBuf::uninit(&mut buffer);
+        ready!(Pin::new(&mut self.socket).poll_read(context, &mut buffer))?;
+        if buffer.filled().is_empty() {
+            return Poll::Ready(Err(io::ErrorKind::UnexpectedEof.into()));
         }
+
+        self.server.handle_input(buffer.filled());
+        Poll::Ready(Ok(()))
+    }
+
+    /// Whether the player has said that it stops playing.
+    fn has_player_stopped(&mut self) -> Result<bool, Fault> {
         while let Some(event) = self.server.poll_event()? {
             if event == Event::Ended {
                 return Ok(true);
@@ -247,17 +283,23 @@ impl Connection {
         self.flush().await?;
         // Waits until the peer has read it and closes: a close with something unread would take the
         // text back.
-        self.socket.shutdown().await?;
         let mut rest = [0; 2_048];
-        let gone = async { while matches!(self.socket.read(&mut rest).await, Ok(1..)) {} };
+        let gone = async {
+            if self.socket.shutdown().await.is_ok() {
+                while matches!(self.socket.read(&mut rest).await, Ok(1..)) {}
+            }
+        };
         let _ = timeout(Duration::from_secs(2), gone).await;
         Err(Fault::Refused)
     }
 
     async fn flush(&mut self) -> Result<(), Fault> {
         while let Some(bytes) = self.server.poll_output() {
-            let written = timeout(self.write_timeout, self.socket.write_all(&bytes)).await;
-            written.map_err(|_| Fault::Slow)??;
+            let write = async {
+                self.socket.write_all(&bytes).await?;
+                self.socket.flush().await
+            };
+            timeout(self.write_timeout, write).await.map_err(|_| Fault::Slow)??;
         }
         Ok(())
     }

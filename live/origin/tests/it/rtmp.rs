@@ -25,7 +25,7 @@ use crate::parts::{self, check_times, probe, run, until};
 async fn serve(registry: &StreamRegistry) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(rtmp::serve(listener, registry.clone(), 0));
+    tokio::spawn(rtmp::RtmpServer::new(registry.clone(), 0).serve(listener));
     address
 }
 

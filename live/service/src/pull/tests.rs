@@ -32,7 +32,7 @@ impl Server {
         let listen = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (by_rtmp, by_http) = (listen().await, listen().await);
         let (rtmp, http) = (by_rtmp.local_addr().unwrap(), by_http.local_addr().unwrap());
-        tokio::spawn(rtmp::serve(by_rtmp, registry.clone(), 0));
+        tokio::spawn(rtmp::RtmpServer::new(registry.clone(), 0).serve(by_rtmp));
         let routes =
             http::router(registry.clone(), Hls::new(registry.clone(), hls::Config::default()));
         tokio::spawn(async move { axum::serve(by_http, routes).await });

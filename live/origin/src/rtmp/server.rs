@@ -1,0 +1,103 @@
+//! The listeners of RTMP and RTMPS, and the limits that their connections share.
+
+use std::{net::IpAddr, sync::Arc, time::Duration};
+
+use futures_util::future::BoxFuture;
+use rustls::ServerConfig;
+use tokio::{
+    net::{TcpListener, TcpStream},
+    sync::Semaphore,
+    task::JoinSet,
+    time::sleep,
+};
+use tokio_rustls::TlsAcceptor;
+
+use super::{connection, connection_limit::ConnectionLimit};
+use crate::StreamRegistry;
+
+/// Connections at once: the registry's viewers and publishers, and some that are still saying what
+/// they want.
+pub const CONNECTIONS_MAX: usize = 25_000;
+/// Before the next try when no connection can be taken: most often there are no more file
+/// descriptors.
+const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
+
+/// Serves publishers and players. Its clones share the limits on connections.
+///
+/// Its futures are boxed so that the server is compiled here, and not in each caller.
+#[derive(Clone)]
+pub struct RtmpServer {
+    registry: StreamRegistry,
+    per_address: Arc<ConnectionLimit>,
+    permits: Arc<Semaphore>,
+}
+
+impl RtmpServer {
+    /// Allows `per_address_max` connections from one address; 0: any number.
+    #[must_use]
+    pub fn new(registry: StreamRegistry, per_address_max: usize) -> Self {
+        Self {
+            registry,
+            per_address: Arc::new(ConnectionLimit::new(per_address_max)),
+            permits: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+        }
+    }
+
+    /// Serves RTMP. Ends when dropped, and every connection with it.
+    pub fn serve(&self, listener: TcpListener) -> BoxFuture<'static, ()> {
+        Box::pin(self.clone().accept(listener, connection::serve))
+    }
+
+    /// Serves RTMPS. Ends when dropped, and every connection with it.
+    pub fn serve_tls(
+        &self,
+        listener: TcpListener,
+        mut tls: ServerConfig,
+    ) -> BoxFuture<'static, ()> {
+        // RTMP has no name in ALPN, and a client that offers another must not be refused for it.
+        tls.alpn_protocols.clear();
+        let acceptor = TlsAcceptor::from(Arc::new(tls));
+
+        Box::pin(self.clone().accept(listener, move |socket, address, registry| {
+            connection::serve_tls(acceptor.clone(), socket, address, registry)
+        }))
+    }
+
+    async fn accept<Serve, Served>(self, listener: TcpListener, serve: Serve)
+    where
+        Serve: Fn(TcpStream, IpAddr, StreamRegistry) -> Served,
+        Served: Future<Output = ()> + Send + 'static,
+    {
+        let mut connections = JoinSet::new();
+        loop {
+            let accepted = tokio::select! {
+                accepted = listener.accept() => accepted,
+                // Releases those that have ended.
+                Some(_) = connections.join_next() => continue,
+            };
+            let (socket, address) = match accepted {
+                Ok(accepted) => accepted,
+                Err(error) => {
+                    tracing::warn!(%error, "RTMP accept failed");
+                    sleep(ACCEPT_AGAIN_AFTER).await;
+                    continue;
+                }
+            };
+
+            let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
+                metrics::counter!("stoa_rtmp_refused_total").increment(1);
+                continue;
+            };
+            let client = address.ip().to_canonical();
+            let Some(address_permit) = self.per_address.take(client) else { continue };
+
+            metrics::counter!("stoa_rtmp_connections_total").increment(1);
+            let _ = socket.set_nodelay(true);
+            let connection = serve(socket, client, self.registry.clone());
+            connections.spawn(async move {
+                connection.await;
+                drop((permit, address_permit));
+            });
+        }
+    }
+}
