@@ -86,6 +86,7 @@ fn listeners(config: &Config) -> Vec<Listener> {
     }
     if config.tls.is_enabled() {
         listeners.push(tcp("tls.redirect_port", tls(config.tls.redirect_port)));
+        listeners.extend(config.live.rtmps_port.map(|port| tcp("live.rtmps_port", tls(port))));
         // HTTPS and TURN share a listener if they have the same port.
         if config.tls.port != config.turn.tcp_port {
             listeners.push(tcp("tls.port", tls(config.tls.port)));

@@ -82,6 +82,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
     let gateway = gateway.with_endpoints(library.endpoints());
     let listener = listen(config.http()).await?;
+    crate::live::rtmps::start(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let routes = metrics
         .router(webhooks.clone(), live.registry())

@@ -83,6 +83,7 @@ pub struct LiveService {
     play_referers: Reloadable<Vec<String>>,
     origin: Arc<Streams>,
     registry: StreamRegistry,
+    rtmp_server: rtmp::RtmpServer,
     routes: Router,
     hls: Hls,
     has_worker: bool,
@@ -153,13 +154,15 @@ impl LiveService {
         let origin =
             Streams::new(registry.clone(), whep, pulls.clone(), guard, buckets, log.node());
 
-        tokio::spawn(rtmp::serve(listener, registry.clone(), settings.rtmp_per_address));
+        let rtmp_server = rtmp::RtmpServer::new(registry.clone(), settings.rtmp_per_address);
+        tokio::spawn(rtmp_server.serve(listener));
         let auth = Authenticator::new(parts.api_keys, log);
         let routes = routes(&registry, &hls, &recordings, &jobs, &joins, &pulls, auth);
         let service = Self {
             play_referers,
             registry,
             origin: Arc::new(origin),
+            rtmp_server,
             routes,
             hls,
             has_worker,
@@ -189,6 +192,12 @@ impl LiveService {
     #[must_use]
     pub fn registry(&self) -> StreamRegistry {
         self.registry.clone()
+    }
+
+    /// The RTMP server, for a further listener under the same limits.
+    #[must_use]
+    pub const fn rtmp_server(&self) -> &rtmp::RtmpServer {
+        &self.rtmp_server
     }
 
     /// The HLS origin of this node.

@@ -207,6 +207,9 @@ impl Config {
                 "live.hls_window_s must be 10 to 3600, and live.hls_unwatched_s no more than that"
             );
         }
+        if self.live.rtmps_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
+            bail!("live.rtmps_port needs a certificate: set tls.domains or tls.certificate");
+        }
         self.cluster.check()?;
         self.path_prefix()?;
         for mime in &self.rtc.codecs {

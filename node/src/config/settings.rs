@@ -223,9 +223,13 @@ pub(crate) struct Live {
     pub(crate) push: AccessConfig,
     /// Who may watch a stream. A reload applies changes to new requests and connections.
     pub(crate) play: AccessConfig,
-    /// The most RTMP connections from one IPv4 address or IPv6 /64. Raise it behind a proxy or a
-    /// large NAT. 0 means no limit.
+    /// The most RTMP and RTMPS connections from one IPv4 address or IPv6 /64. Raise it behind a
+    /// proxy or a large NAT. 0 means no limit.
     pub(crate) rtmp_per_address: usize,
+    /// The TCP port of RTMPS, which uses the address and the certificate of `[tls]`. 0 turns it
+    /// off. If it is not set, a node that serves HTTPS takes 1936, or `port_base` + 10 if that
+    /// was moved, provided that the port is free.
+    pub(crate) rtmps_port: Option<u16>,
     /// How many seconds HLS viewers can go back, from 10 to 3600. The window is held in memory for
     /// each stream that has HLS viewers.
     pub(crate) hls_window_s: u64,
@@ -418,6 +422,7 @@ impl Default for Live {
             push: AccessConfig::default(),
             play: AccessConfig::default(),
             rtmp_per_address: 1_000,
+            rtmps_port: None,
             hls_window_s: 60,
             hls_unwatched_s: 0,
             pull_private_networks: false,

@@ -1,5 +1,6 @@
 //! The settings of the live streaming service, as the node's configuration gives them.
 
+pub(crate) mod rtmps;
 pub(crate) mod sign;
 
 use std::time::Duration;
