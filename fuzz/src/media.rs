@@ -11,7 +11,7 @@ use live_core::{
         read::{BOX_BYTES_MAX, BoxWalker, FileSection},
     },
     record::{Mp4Concat, Mp4Repair, Template, finished, is_name},
-    url_signing::{AccessRequest, AccessRules, Action, StreamAccess, sign},
+    url_signing::{AccessRequest, AccessRules, Action, Protocol, StreamAccess, sign},
 };
 
 /// A query of a playlist.
@@ -47,8 +47,14 @@ pub fn signed_url(data: &[u8]) {
     let play = AccessRules { keys: vec!["key".into()], ..AccessRules::default() };
     let gate = StreamAccess { play, ..StreamAccess::default() };
     let check = |stream, query: &str| {
-        let visit =
-            AccessRequest { action: Action::Play, stream, query, referer: None, address: None };
+        let visit = AccessRequest {
+            action: Action::Play,
+            protocol: Protocol::Hls,
+            stream,
+            query,
+            referer: None,
+            address: None,
+        };
         gate.check(&visit, NOW_S)
     };
     if check(stream, query).is_ok() {

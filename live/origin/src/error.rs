@@ -52,11 +52,13 @@ impl Error {
 impl From<StreamError> for Error {
     fn from(refused: StreamError) -> Self {
         let code = match refused {
-            StreamError::Denied(_) => ErrorCode::StreamDenied,
+            StreamError::Denied(_) | StreamError::Banned => ErrorCode::StreamDenied,
             StreamError::Busy => ErrorCode::StreamBusy,
             StreamError::NotFound => ErrorCode::StreamNotFound,
             StreamError::Ended => ErrorCode::StreamEnded,
             StreamError::Full => ErrorCode::NodeOverloaded,
+            StreamError::Refused(_) => ErrorCode::CallbackRefused,
+            StreamError::Unanswered => ErrorCode::CallbackUnavailable,
         };
         Self(NodeError::new(code, refused).into())
     }

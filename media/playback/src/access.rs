@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use axum::http::uri::Authority;
 use live_core::url_signing::{
-    self, AccessDenied, AccessRequest, AccessRules, Action, StreamAccess,
+    self, AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess,
 };
 use media_api::Error;
 use media_model::unit::Timestamp;
@@ -74,6 +74,7 @@ impl Gate {
         let Visit { asset, query, referer, address } = *visit;
         let request = AccessRequest {
             action: Action::Play,
+            protocol: Protocol::Hls,
             stream: asset,
             query,
             referer,

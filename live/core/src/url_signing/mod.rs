@@ -30,11 +30,48 @@ pub enum Action {
     Play,
 }
 
+/// The protocol by which a client publishes or plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Protocol {
+    /// RTMP.
+    Rtmp,
+    /// RTMP over TLS.
+    Rtmps,
+    /// SRT.
+    Srt,
+    /// Publishing over WebRTC.
+    Whip,
+    /// Playback over WebRTC.
+    Whep,
+    /// HTTP-FLV and WebSocket-FLV.
+    Flv,
+    /// HLS, also of the recorded past.
+    Hls,
+}
+
+impl Protocol {
+    /// Its name in callbacks, webhooks and the API.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Rtmp => "rtmp",
+            Self::Rtmps => "rtmps",
+            Self::Srt => "srt",
+            Self::Whip => "whip",
+            Self::Whep => "whep",
+            Self::Flv => "flv",
+            Self::Hls => "hls",
+        }
+    }
+}
+
 /// A request to publish or play, from any endpoint.
 #[derive(Clone, Copy, Debug)]
 pub struct AccessRequest<'a> {
     /// The requested action.
     pub action: Action,
+    /// The client's protocol.
+    pub protocol: Protocol,
     /// The stream name.
     pub stream: &'a str,
     /// The raw query string.
@@ -43,6 +80,25 @@ pub struct AccessRequest<'a> {
     pub referer: Option<&'a str>,
     /// The client's address.
     pub address: Option<IpAddr>,
+}
+
+impl AccessRequest<'_> {
+    /// The pairs of the query, without the signature and the directives of HLS. They are the same
+    /// in all requests of one player.
+    pub fn parameters(&self) -> impl Iterator<Item = &str> {
+        let is_own = |pair: &&str| {
+            let name = pair.split_once('=').map_or(*pair, |(name, _)| name);
+            !matches!(name, "" | "txSecret" | "txSerect" | "txTime") && !name.starts_with("_HLS_")
+        };
+        let query = self.query.get(..self.query.floor_char_boundary(QUERY_BYTES_MAX));
+        query.unwrap_or_default().split('&').filter(is_own)
+    }
+
+    /// The [`Self::parameters`] as a query, which may be shown to a back end.
+    #[must_use]
+    pub fn unsigned_query(&self) -> String {
+        self.parameters().collect::<Vec<_>>().join("&")
+    }
 }
 
 /// The rules for one action.

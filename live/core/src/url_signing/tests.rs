@@ -1,14 +1,22 @@
 //! Tests of URL signing and access lists.
 
 use super::{
-    AccessDenied, AccessRequest, AccessRules, Action, Network, NetworkError, StreamAccess, sign,
+    AccessDenied, AccessRequest, AccessRules, Action, Network, NetworkError, Protocol,
+    StreamAccess, sign,
 };
 
 const KEY: &str = "e12c46f2612d5106e2034781ab261ca3";
 const NOW_S: u64 = 0x5C27_0000;
 
 fn play<'a>(stream: &'a str, query: &'a str) -> AccessRequest<'a> {
-    AccessRequest { action: Action::Play, stream, query, referer: None, address: None }
+    let protocol = Protocol::Hls;
+    AccessRequest { action: Action::Play, protocol, stream, query, referer: None, address: None }
+}
+
+#[test]
+fn a_back_end_sees_a_query_without_its_signature() {
+    let query = "txSecret=a&user=ada&&txSerect=b&_HLS_msn=3&txTime=c&flag";
+    assert_eq!(play("test", query).unsigned_query(), "user=ada&flag");
 }
 
 fn gate(play: AccessRules) -> StreamAccess {

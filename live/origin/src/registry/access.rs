@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use live_core::url_signing::{self, AccessRequest, Action, StreamAccess};
 use proto::id::StreamName;
 
-use super::{Publisher, StreamError, StreamRegistry};
+use super::{Eviction, Publisher, StreamError, StreamRegistry};
 use crate::clock::unix_s;
 
 /// A key's own signature need not last longer than the request it is made for.
@@ -65,7 +65,7 @@ impl StreamRegistry {
         let before = std::mem::replace(&mut *self.shared.keys.write(), keys);
         let gone = |key: &String| !self.shared.keys.read().contains_key(key);
         for (_, name) in before.into_iter().filter(|(key, _)| gone(key)) {
-            self.end(&name);
+            self.evict(&name, Eviction::KeyRemoved);
         }
     }
 

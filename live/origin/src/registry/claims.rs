@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 
-use super::{Publisher, StreamError, StreamRegistry};
+use super::{Eviction, Publisher, StreamError, StreamRegistry};
 
 /// How firmly a publisher holds its name. The lesser of two wins: the active one, then the earlier.
 /// Clocks that differ may change the winner, but all nodes agree on it.
@@ -59,7 +59,7 @@ impl StreamRegistry {
     /// Drops this node's publisher of a stream if its claim `loses`. Viewers wait as after any
     /// interruption, and so go on with the winner's stream.
     pub fn give_way(&self, name: &StreamName, loses: impl FnOnce(Claim) -> bool) {
-        if self.drop_publisher(name, loses) {
+        if self.drop_publisher(name, Eviction::Replaced, loses) {
             metrics::counter!("stoa_live_duplicate_publishers_total").increment(1);
             tracing::info!(stream = %name, "publisher dropped: another node has the stream");
         }
@@ -70,21 +70,26 @@ impl StreamRegistry {
     pub fn set_leaving(&self, is_leaving: bool) {
         self.shared.is_leaving.store(is_leaving, Ordering::Relaxed);
         for name in self.published() {
-            if self.drop_publisher(&name, |_| is_leaving) {
+            if self.drop_publisher(&name, Eviction::NodeLeaving, |_| is_leaving) {
                 tracing::info!(stream = %name, "publisher dropped: this node is being removed");
             }
         }
     }
 
     /// Says whether this node had a publisher of the stream whose claim `loses`.
-    fn drop_publisher(&self, name: &StreamName, loses: impl FnOnce(Claim) -> bool) -> bool {
+    fn drop_publisher(
+        &self,
+        name: &StreamName,
+        eviction: Eviction,
+        loses: impl FnOnce(Claim) -> bool,
+    ) -> bool {
         let Some(stream) = self.shared.streams.read().get(name).cloned() else { return false };
         let now = self.shared.clock.now();
         let mut log = stream.log.write();
         if !stream.claim(&log, now).is_some_and(loses) {
             return false;
         }
-        stream.owner.fetch_add(1, Ordering::Relaxed);
+        stream.revoke(eviction);
         log.on_interrupted(now);
         drop(log);
 

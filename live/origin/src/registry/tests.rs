@@ -6,7 +6,7 @@ use bytes::Bytes;
 use live_core::{
     gop_cache::{BROKEN_FOR_MAX, SILENT_FOR_MAX},
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
-    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, StreamAccess, sign},
+    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess, sign},
 };
 use proto::{
     id::{NodeId, StreamName},
@@ -141,6 +141,7 @@ async fn doors_ask_the_gate() {
     });
     let visit = AccessRequest {
         action: Action::Push,
+        protocol: Protocol::Rtmp,
         stream: "show",
         query: "",
         referer: None,
@@ -153,8 +154,11 @@ async fn doors_ask_the_gate() {
     let query = sign("key", "show", u64::from(u32::MAX));
     let signed = AccessRequest { query: &query, ..visit };
     let _publisher = registry.publish(&signed).await.unwrap();
-    assert_eq!(registry.watch(&visit).unwrap_err(), StreamError::Denied(AccessDenied::Unsigned));
-    assert!(registry.watch(&AccessRequest { action: Action::Play, ..signed }).is_ok());
+    assert_eq!(
+        registry.watch(&visit).await.unwrap_err(),
+        StreamError::Denied(AccessDenied::Unsigned)
+    );
+    assert!(registry.watch(&AccessRequest { action: Action::Play, ..signed }).await.is_ok());
 }
 
 #[tokio::test]
@@ -167,7 +171,14 @@ async fn a_key_stands_for_a_name_until_it_is_taken_back() {
     let with = async |stream| {
         let (action, query) = (Action::Push, "");
         registry
-            .publish(&AccessRequest { action, stream, query, referer: None, address: None })
+            .publish(&AccessRequest {
+                action,
+                protocol: Protocol::Rtmp,
+                stream,
+                query,
+                referer: None,
+                address: None,
+            })
             .await
     };
     assert!(with("secret").await.is_err());
@@ -203,6 +214,7 @@ fn a_name_is_owned_by_its_push_signature_or_where_all_is_open() {
             let action = Action::Push;
             registry.may_own(&AccessRequest {
                 action,
+                protocol: Protocol::Rtmp,
                 stream: "show",
                 query,
                 referer: None,
