@@ -6,12 +6,18 @@
 //!
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
 //! `access` signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one
-//! publisher in the cluster.
+//! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
+//! `bans`; `eviction` and `seats` disconnecting publishers and viewers.
 
 mod access;
+mod admission;
+mod bans;
 mod claims;
+mod eviction;
+mod hls_answers;
 mod publisher;
 mod remote_streams;
+mod seats;
 mod stream;
 mod viewer;
 
@@ -29,23 +35,27 @@ use live_core::{
     gop_cache::GopCache,
     hls::ViewerEstimate,
     media::{AudioCodec, VideoCodec},
-    url_signing::{AccessDenied, AccessRequest, StreamAccess, is_name},
+    url_signing::{AccessDenied, StreamAccess, is_name},
 };
 use parking_lot::RwLock;
 use proto::id::StreamName;
 use tokio::sync::{broadcast, watch};
 
+use self::{
+    admission::Admission,
+    remote_streams::{PullPermit, RemoteStreams},
+    stream::Stream,
+    viewer::ReaderKind,
+};
 pub use self::{
+    admission::{BackEnd, Grant, Verdict},
+    bans::{Banned, ViewerId},
     claims::{Claim, RemotePublishers},
+    eviction::Eviction,
     publisher::Publisher,
     remote_streams::RemotePull,
     stream::{FaultStage, StreamFault},
     viewer::{FrameReader, Viewer},
-};
-use self::{
-    remote_streams::{PullPermit, RemoteStreams},
-    stream::Stream,
-    viewer::ReaderKind,
 };
 use crate::clock::Clock;
 
@@ -90,7 +100,7 @@ impl Default for Config {
 }
 
 /// Why a publisher or viewer is not served.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StreamError {
     /// The access check failed.
     #[error(transparent)]
@@ -107,6 +117,15 @@ pub enum StreamError {
     /// A limit is reached.
     #[error("node has reached its stream or viewer limit")]
     Full,
+    /// The stream, or this viewer of it, is banned.
+    #[error("the stream, or this viewer of it, is banned")]
+    Banned,
+    /// The back end refused, with this message.
+    #[error("{0}")]
+    Refused(String),
+    /// The back end that must approve does not answer.
+    #[error("the back end that must approve this does not answer")]
+    Unanswered,
 }
 
 /// All streams of a node. Cheap to clone.
@@ -119,6 +138,7 @@ struct RegistryInner {
     config: Config,
     /// Taken out of `config`.
     access: RwLock<Arc<StreamAccess>>,
+    admission: Admission,
     clock: Clock,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
     viewers: AtomicUsize,
@@ -160,6 +180,7 @@ impl StreamRegistry {
         let shared = RegistryInner {
             access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
             config,
+            admission: Admission::new(),
             clock: Clock::start(),
             streams: RwLock::default(),
             viewers: AtomicUsize::new(0),
@@ -171,19 +192,6 @@ impl StreamRegistry {
             is_leaving: AtomicBool::new(false),
         };
         Self { shared: Arc::new(shared) }
-    }
-
-    /// Ends a stream, regardless of its publisher.
-    fn end(&self, name: &StreamName) {
-        let Some(stream) = self.shared.streams.read().get(name).cloned() else { return };
-        let mut log = stream.log.write();
-        if log.is_live() {
-            stream.owner.fetch_add(1, Ordering::Relaxed);
-            log.on_ended(self.shared.clock.now());
-            drop(log);
-            stream.announce();
-            self.notify_change();
-        }
     }
 
     /// Changes on every publish and unpublish.
@@ -221,7 +229,10 @@ impl StreamRegistry {
         if self.shared.is_leaving.load(Ordering::Relaxed) {
             return Err(StreamError::Full);
         }
-        self.take(name, None)
+        let publisher = self.check_ban(name).and_then(|()| self.take(name, None))?;
+        // A ban that came in between has not seen this publisher.
+        self.check_ban(name).inspect_err(|_| self.evict(name, Eviction::Banned))?;
+        Ok(publisher)
     }
 
     /// Takes a stream over; with a permit, for a pull from another node.
@@ -285,15 +296,6 @@ impl StreamRegistry {
         self.notify_change();
         let (registry, is_coded) = (self.clone(), AtomicBool::new(false));
         Publisher { registry, stream, ticket, ended: false, is_coded, _place: place }
-    }
-
-    /// Starts playback for an external client.
-    ///
-    /// # Errors
-    /// Access is denied, there is nothing to watch, or there are too many viewers.
-    pub fn watch(&self, visit: &AccessRequest<'_>) -> Result<Viewer, StreamError> {
-        self.check(visit)?;
-        self.watch_as(&visit.stream.into())
     }
 
     /// Begins to watch a stream for a viewer that the caller has already authorised.
