@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
-use super::{Claim, StreamInfo};
+use super::{Claim, Eviction, StreamInfo};
 use crate::clock::unix_ms;
 
 /// The stage at which a stream loses media.
@@ -56,6 +56,8 @@ pub(super) struct Stream {
     /// Notifies frame readers of every frame.
     pub(super) frames: watch::Sender<()>,
     pub(super) owner: AtomicUsize,
+    /// The ticket of the latest publisher that was evicted, and why.
+    pub(super) eviction: Mutex<Option<(usize, Eviction)>>,
     /// See [`Claim::since_ms`].
     claimed_at_ms: AtomicU64,
     /// Whether its newest publisher brings it from another node.
@@ -75,6 +77,7 @@ impl Stream {
             updates: watch::Sender::new(0),
             frames: watch::Sender::new(()),
             owner: AtomicUsize::new(0),
+            eviction: Mutex::new(None),
             claimed_at_ms: AtomicU64::new(0),
             is_copy: AtomicBool::new(false),
             viewers: AtomicUsize::new(0),
