@@ -12,10 +12,11 @@
 //! [`record`] contents and names of recordings; [`url_signing`] access control; [`rtp`] jitter
 //! buffer, depacketizer and packetizer; [`rtsp`] timing of camera frames; [`mix`] layout and audio
 //! mixing; [`passthrough`] egress of one participant without transcoding; [`gop_cache`] recent
-//! frames for new viewers; [`utc`] dates.
+//! frames for new viewers; [`failover`] backup encoders and slates; [`utc`] dates.
 
 pub mod aac;
 pub mod amf;
+pub mod failover;
 pub mod flv;
 pub mod gop_cache;
 pub mod h264;
