@@ -8,9 +8,11 @@ mod agents;
 mod config;
 mod egress;
 mod ingress;
+mod links;
 mod notes;
 mod openapi;
 mod request;
+mod targets;
 mod viewers;
 
 use axum::{Extension, Router};
@@ -28,7 +30,9 @@ const CAPABILITIES: &[Capability] = &[
     config::endpoints,
     egress::endpoints,
     ingress::endpoints,
+    links::endpoints,
     notes::endpoints,
+    targets::endpoints,
     viewers::endpoints,
 ];
 

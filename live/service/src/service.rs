@@ -26,7 +26,7 @@ use crate::{
     Settings,
     buckets::Buckets,
     egress::{self, EgressContext, EgressService, TargetGuard},
-    faults, ingress,
+    faults, forwarding, ingress,
     live_to_rtp::Transcoders,
     pull::{self, Pulls},
     recording::{
@@ -91,8 +91,8 @@ pub struct LiveService {
     pulls: Pulls,
     jobs: Arc<RecordingJobs>,
     joins: Joins,
-    /// Of exports, the webhooks of egresses, and the URLs of ingresses.
-    runners: [Runner; 3],
+    /// Of exports, the webhooks of egresses, the URLs of ingresses, and the targets of streams.
+    runners: [Runner; 4],
     recordings: Recordings,
     catalog: Arc<ClusterCatalog>,
     file_reports: FileReports,
@@ -143,12 +143,13 @@ impl LiveService {
             &guard,
             &parts.api_keys,
         );
-        let egress = EgressService::start(&log, context.with_buckets(&buckets));
         let runners = [
             catalog.start_exports(&buckets, worker),
             webhooks.start_for_egresses(guard.allows_private.clone()),
             pulls.start_ingresses(&log, &parts.api_keys, parts.open_demuxer),
+            forwarding::start(&log, &registry, context.pusher(), &parts.api_keys),
         ];
+        let egress = EgressService::start(&log, context.with_buckets(&buckets));
         ingress::start(&log, registry.clone(), transcoders.clone(), &shards, sessions);
         let (whep, rest) = Whep::start(registry.clone(), transcoders, &shards, shard_events);
         let origin =

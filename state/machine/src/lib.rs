@@ -23,12 +23,15 @@ pub mod data_blobs;
 mod domain;
 pub mod egress;
 pub mod files;
+pub mod forwarding;
 pub mod ingress;
 pub mod jobs;
 pub mod joins;
 pub mod library;
+pub mod links;
 mod losses;
 mod machine;
+pub mod mixes;
 pub mod notes;
 pub mod objects;
 pub mod outbox;
@@ -76,6 +79,8 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<library::Library>(),
     Registration::of::<recordings::Recordings>(),
     Registration::of::<tasks::Tasks>(),
+    Registration::of::<links::Links>(),
+    Registration::of::<mixes::Mixes>(),
     Registration::of::<agents::Agents>(),
     Registration::of::<data_blobs::DataBlobs>(),
 ];
