@@ -1,9 +1,13 @@
 //! RTMP target URL parsing.
 
-use std::{fmt, str::FromStr};
+use std::{fmt, iter, str::FromStr};
 
 /// Longest address that is taken.
 const URL_BYTES_MAX: usize = 2_048;
+/// A shorter text is no secret, and would be found in many words.
+const SECRET_BYTES_MIN: usize = 4;
+/// A secret is recognised by its beginning, because a message may be cut off within it.
+const SECRET_HEAD_BYTES: usize = 8;
 
 /// The parts of `rtmp://host:port/app/stream`. What it prints is without the stream's name: that is
 /// most often a key.
@@ -36,6 +40,22 @@ pub enum TargetError {
     /// Longer than 2 048 bytes, or with control characters.
     #[error("the address is too long or contains control characters")]
     Text,
+}
+
+impl Target {
+    /// A server's message without the words that repeat the stream key or a value of its query.
+    #[must_use]
+    pub fn redact(&self, message: &str) -> String {
+        let (key, query) = self.stream.split_once('?').unwrap_or((&self.stream, ""));
+        let values = query.split('&').filter_map(|pair| pair.rsplit('=').next());
+        let secrets = iter::once(key).chain(values).filter(|text| text.len() >= SECRET_BYTES_MIN);
+        let heads: Vec<&str> =
+            secrets.map(|secret| secret.get(..SECRET_HEAD_BYTES).unwrap_or(secret)).collect();
+
+        let is_secret = |word: &str| heads.iter().any(|head| word.contains(head));
+        let words = message.split(' ').map(|word| if is_secret(word) { "***" } else { word });
+        words.collect::<Vec<_>>().join(" ")
+    }
 }
 
 impl FromStr for Target {
@@ -95,5 +115,23 @@ impl fmt::Display for Target {
 impl fmt::Debug for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}/...")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Target;
+
+    #[test]
+    fn a_refusal_that_repeats_the_key_is_shown_without_it() {
+        let target: Target =
+            "rtmp://a.example/live/hush-hush-1?sign=0123456789&v=a".parse().unwrap();
+        for (message, shown) in [
+            ("live/hush-hush-1 is already publishing", "*** is already publishing"),
+            ("a bad signature: 01234567", "a bad signature: ***"),
+            ("no such application", "no such application"),
+        ] {
+            assert_eq!(target.redact(message), shown);
+        }
     }
 }

@@ -178,6 +178,12 @@ impl PushTask {
                 Err(fault) => fault,
             };
             let failures = supervisor.failed(*self.state.borrow() == PushState::Live);
+            let fault = match fault {
+                Fault::Rtmp(RtmpError::Refused(words)) => {
+                    RtmpError::Refused(self.target.redact(&words).into()).into()
+                }
+                other => other,
+            };
             tracing::warn!(stream = %self.stream, target = %self.target, %fault, "a push failed");
             let reason = fault.to_string().into();
             self.set_state(if failures > FAILURES_MAX {
