@@ -105,6 +105,11 @@ impl EgressContext {
         Self { buckets: buckets.clone(), ..self }
     }
 
+    /// What pushes streams to other servers, if this node can.
+    pub(crate) fn pusher(&self) -> Option<Pusher> {
+        self.pusher.clone()
+    }
+
     /// An id that no tap had.
     fn tap(&self) -> TapId {
         TapId(self.taps.fetch_add(1, Ordering::Relaxed))

@@ -1,0 +1,232 @@
+//! Endpoints that forward a live stream to other platforms: `/v1/streams/{stream}/targets`.
+
+use std::time::Duration;
+
+use axum::{Json, extract::State};
+use im_core::wire::pb;
+use live_core::rtmp;
+use platform_auth::stream_keys;
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::{
+    egress::{Target, spec::TARGETS_MAX},
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    level::Level,
+};
+use state_machine::{
+    forwarding::{self, ForwardingJob, StreamTarget, TargetState, TargetStatus},
+    jobs::{self, Job, JobId, Jobs, Policy},
+};
+use tokio::time::timeout;
+
+use super::request::RestRequest;
+use crate::GatewayState;
+
+/// The longest label.
+const LABEL_BYTES_MAX: usize = 64;
+/// The length of a target's id.
+const ID_CHARACTERS: usize = 12;
+/// How long a change waits for the stream's node to report on the new list.
+const REPORTED_WITHIN: Duration = Duration::from_secs(2);
+
+const PATH: &str = "/v1/streams/{stream}/targets";
+
+const SET: Operation = Operation::new(
+    ("PUT", PATH),
+    Some("StreamTargetsSpec"),
+    "StreamTargets",
+    "Sets the platforms that a stream is forwarded to whenever it is published. Needs roomRecord for all rooms.",
+);
+const LIST: Operation = Operation::new(
+    ("GET", PATH),
+    None,
+    "StreamTargets",
+    "Lists the targets of a stream, each with its state.",
+);
+const REMOVE: Operation = Operation::new(
+    ("DELETE", PATH),
+    None,
+    "StreamTargets",
+    "Removes all targets of a stream, and ends its pushes.",
+);
+
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+    endpoints.route(LIST, list).route(SET, set).route(REMOVE, remove)
+}
+
+async fn list(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::StreamTargets>, Error> {
+    request.caller.require_record_all()?;
+    api.log.linearizable().await?;
+    Ok(Json(to_wire(&stream, job_of(&api, &stream).as_ref())))
+}
+
+async fn set(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::StreamTargets>, Error> {
+    request.caller.require_record_all()?;
+    if !stream.is_valid() {
+        return Err(Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and ."));
+    }
+    let pb::StreamTargetsSpec { targets: given } = request.body()?;
+    // A body without the list must not end every push.
+    if !request.fields.get("targets").is_some_and(serde_json::Value::is_array) {
+        return Err(Error::Malformed("targets is missing"));
+    }
+
+    api.log.linearizable().await?;
+    check_level(&api)?;
+    let before = job_of(&api, &stream).and_then(|job| job.spec::<ForwardingJob>());
+    let targets = store(&api, &request.caller.key, &given, &before.unwrap_or_default()).await?;
+    let command = if targets.is_empty() {
+        jobs::remove::<ForwardingJob>(stream.as_str())
+    } else {
+        jobs::put::<ForwardingJob>(stream.as_str(), &targets, Policy::default())
+    };
+
+    let before = api.submit::<Jobs>(&command).await?;
+    if before.is_some_and(|job| job.lease().is_some()) {
+        // Until then, the targets that stay would seem to wait although they are live.
+        let _ = timeout(REPORTED_WITHIN, until_reported(&api, &stream)).await;
+    }
+    Ok(Json(to_wire(&stream, job_of(&api, &stream).as_ref())))
+}
+
+async fn remove(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::StreamTargets>, Error> {
+    request.caller.require_record_all()?;
+    api.log.linearizable().await?;
+    if job_of(&api, &stream).is_some() {
+        api.submit::<Jobs>(&jobs::remove::<ForwardingJob>(stream.as_str())).await?;
+    }
+    Ok(Json(to_wire(&stream, None)))
+}
+
+/// Below this level, some node may not know the job, and stream keys would be stored in clear.
+fn check_level(api: &GatewayState) -> Result<(), NodeError> {
+    let (needed, level) = (Level::STORE, api.log.level());
+    if level >= needed {
+        return Ok(());
+    }
+    let obstacle = api.log.level_obstacle();
+    let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
+    Err(NodeError::new(ErrorCode::FeatureNotYet, message))
+}
+
+fn job_of(api: &GatewayState, stream: &StreamName) -> Option<Job> {
+    api.log.state().jobs.get(&JobId::of::<ForwardingJob>(stream.as_str())).cloned()
+}
+
+async fn until_reported(api: &GatewayState, stream: &StreamName) {
+    let mut updates = api.log.subscribe::<Jobs>();
+    while job_of(api, stream).is_some_and(|job| forwarding::statuses(&job).is_none()) {
+        updates.next().await;
+    }
+}
+
+/// The given targets as they are to be stored. Those that were there `before` keep their stored
+/// form, and so their ids and their connections.
+async fn store(
+    api: &GatewayState,
+    api_key: &str,
+    given: &[pb::StreamTargetSpec],
+    before: &[StreamTarget],
+) -> Result<Vec<StreamTarget>, Error> {
+    if given.len() > TARGETS_MAX {
+        let message = format!("targets: a stream has at most {TARGETS_MAX}");
+        return Err(NodeError::new(ErrorCode::MixSpecInvalid, message).into());
+    }
+    let sealed: Vec<Target> = before.iter().map(|known| known.target.clone()).collect();
+    let opened = api.open_targets(&sealed);
+    let is_kept = |known: &StreamTarget, id: &str| id_of(&known.target) == id;
+
+    let mut plain = Vec::new();
+    let mut labels = Vec::new();
+    for (index, one) in given.iter().enumerate() {
+        let kept = before.iter().zip(&opened).find(|(known, _)| is_kept(known, &one.id));
+        let target = check(one, kept.map(|(_, opened)| &opened.plain)).and_then(|target| {
+            if plain.contains(&target) { Err("it is in the list twice".into()) } else { Ok(target) }
+        });
+        plain.push(target.map_err(|fault| {
+            NodeError::new(ErrorCode::MixSpecInvalid, format!("targets[{index}]: {fault}"))
+        })?);
+
+        let label = one.label.as_ref().or_else(|| kept.map(|(known, _)| &known.label));
+        labels.push(label.cloned().unwrap_or_default());
+    }
+
+    let stored = api.store_targets(api_key, &plain, &opened).await?;
+    let labelled = |(target, label)| StreamTarget { target, label };
+    Ok(stored.into_iter().zip(labels).map(labelled).collect())
+}
+
+/// The address of a given target. `kept` is that of the target with its id.
+fn check(given: &pb::StreamTargetSpec, kept: Option<&Target>) -> Result<Target, String> {
+    if given.label.as_ref().is_some_and(|label| label.len() > LABEL_BYTES_MAX) {
+        return Err(format!("label is longer than {LABEL_BYTES_MAX} bytes"));
+    }
+    // With an id, a response may be sent back as it is.
+    let is_shown_url = kept.is_some_and(|kept| kept.masked() == given.url);
+    if !given.id.is_empty() && !given.url.is_empty() && !is_shown_url {
+        return Err("give either url or id".to_owned());
+    }
+    if !given.id.is_empty() {
+        return kept.cloned().ok_or_else(|| "the stream has no target with this id".to_owned());
+    }
+
+    let target = Target { url: given.url.clone() };
+    if target.masked() == target.url {
+        return Err("url lacks its stream key; keep a target by its id".to_owned());
+    }
+    target.url.parse::<rtmp::Target>().map_err(|fault| fault.to_string())?;
+    Ok(target)
+}
+
+/// An id that gives nothing of the stream key away, because the sealed form has a random nonce.
+fn id_of(sealed: &Target) -> String {
+    stream_keys::digest(&sealed.url).chars().take(ID_CHARACTERS).collect()
+}
+
+fn to_wire(stream: &StreamName, job: Option<&Job>) -> pb::StreamTargets {
+    let targets = job.and_then(Job::spec::<ForwardingJob>).unwrap_or_default();
+    let lease = job.and_then(Job::lease);
+    let mut statuses = job.and_then(forwarding::statuses).unwrap_or_default().into_iter();
+    let unreported =
+        lease.map(|lease| TargetStatus { state: TargetState::Connecting, since: lease.since });
+
+    let to_wire = |target| target_to_wire(target, statuses.next().or_else(|| unreported.clone()));
+    pb::StreamTargets {
+        stream: stream.to_string(),
+        targets: targets.into_iter().map(to_wire).collect(),
+        node: lease.map(|lease| lease.node.0.into()),
+    }
+}
+
+fn target_to_wire(stored: StreamTarget, status: Option<TargetStatus>) -> pb::StreamTarget {
+    let since = status.as_ref().map_or(0, |status| status.since.0);
+    let (state, fault) = match status.map(|status| status.state) {
+        None => ("waiting", String::new()),
+        Some(TargetState::Connecting) => ("connecting", String::new()),
+        Some(TargetState::Live) => ("live", String::new()),
+        Some(TargetState::Failed { reason }) => ("failed", reason),
+    };
+    pb::StreamTarget {
+        id: id_of(&stored.target),
+        url: stored.target.masked(),
+        label: stored.label,
+        state: state.to_owned(),
+        fault,
+        since,
+    }
+}

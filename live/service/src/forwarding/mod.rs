@@ -1,0 +1,180 @@
+//! Forwarding of live streams to other platforms: jobs that follow their stream from node to node.
+//!
+//! The node that a stream is published to pushes it. The publisher thus excludes other nodes, and
+//! the lease only says whose report of the targets is the true one. No push waits for a claim, a
+//! node without a leader goes on pushing, and a change of the list leaves the other targets alone.
+//!
+//! Codemap: `target` the push to one target; this file follows jobs and streams, and reports.
+
+mod target;
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use live_origin::{StreamRegistry, rtmp::Pusher};
+use parking_lot::Mutex;
+use platform_auth::Keys;
+use platform_log::{
+    LogClient, Update,
+    jobs::{Attempt, AttemptEnd, Runner, Worker},
+};
+use proto::id::StreamName;
+use state_machine::{
+    forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport},
+    jobs::{JobId, JobKind as _, Jobs},
+};
+use tokio::time::{MissedTickBehavior, interval, sleep};
+
+use self::target::{PushStarter, TargetPush};
+
+/// How often pushes are looked at for a report, and interrupted streams for their end.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+
+/// Starts forwarding the streams that are published to this node. Without a pusher, their targets
+/// fail.
+pub(crate) fn start(
+    log: &LogClient,
+    registry: &StreamRegistry,
+    pusher: Option<Pusher>,
+    keys: &Keys,
+) -> Runner {
+    let forwarder = Arc::new(Forwarder {
+        log: log.clone(),
+        registry: registry.clone(),
+        starter: PushStarter::new(pusher, keys.clone()),
+        pushes: Mutex::default(),
+    });
+    let runner = Runner::start(log, Arc::clone(&forwarder));
+    tokio::spawn(forwarder.follow(runner.clone()));
+    runner
+}
+
+/// This node's pushes.
+struct Forwarder {
+    log: LogClient,
+    registry: StreamRegistry,
+    starter: PushStarter,
+    pushes: Mutex<BTreeMap<StreamName, Vec<TargetPush>>>,
+}
+
+impl Forwarder {
+    /// Follows the jobs and the streams. Never ends.
+    async fn follow(self: Arc<Self>, runner: Runner) {
+        let mut updates = self.log.subscribe::<Jobs>();
+        let mut changes = self.registry.changes();
+        let is_ours = |id: &JobId| id.kind == ForwardingJob::KIND;
+
+        let mut has_interrupted = self.reconcile();
+        loop {
+            let is_news = tokio::select! {
+                update = updates.next() => match update {
+                    Update::Events { events, .. } => events.iter().any(is_ours),
+                    Update::Gap => true,
+                },
+                Ok(()) = changes.changed() => {
+                    runner.wake();
+                    true
+                }
+                // An interrupted stream ends, or turns up at another node, without a notification.
+                () = sleep(LOOK_EVERY), if has_interrupted => true,
+            };
+            if is_news || has_interrupted {
+                has_interrupted = self.reconcile();
+            }
+        }
+    }
+
+    /// Gives each target of a stream that is published here a push, and ends the other pushes.
+    /// Returns whether some stay connected for a publisher that may return.
+    fn reconcile(&self) -> bool {
+        let mut pushes = self.pushes.lock();
+        let state = self.log.state();
+        let mut before = std::mem::take(&mut *pushes);
+        let mut elsewhere = None;
+        let mut has_interrupted = false;
+
+        for job in state.jobs.of_kind(ForwardingJob::KIND) {
+            let stream = StreamName::from(job.id.name.as_str());
+            let is_published = self.registry.publisher_of(&stream).is_some();
+            let mut kept = before.remove(&stream).unwrap_or_default();
+            if !is_published && kept.is_empty() {
+                continue;
+            }
+
+            let targets = job.spec::<ForwardingJob>().unwrap_or_default();
+            kept.retain(|push| targets.iter().any(|wanted| push.leads_to(wanted)));
+            if is_published {
+                self.add_missing(&stream, &targets, &mut kept);
+            } else {
+                // A platform takes one connection, so the publisher's new node needs this one gone.
+                let elsewhere = elsewhere.get_or_insert_with(|| self.registry.remote_streams());
+                let may_return =
+                    !elsewhere.contains_key(&stream) && self.registry.read_as(&stream).is_ok();
+                kept.retain(|push| may_return && push.is_live());
+                has_interrupted |= !kept.is_empty();
+            }
+            if !kept.is_empty() {
+                pushes.insert(stream, kept);
+            }
+        }
+        has_interrupted
+    }
+
+    fn add_missing(
+        &self,
+        stream: &StreamName,
+        targets: &[StreamTarget],
+        pushes: &mut Vec<TargetPush>,
+    ) {
+        for wanted in targets {
+            if !pushes.iter().any(|push| push.leads_to(wanted)) {
+                pushes.push(TargetPush::start(&self.starter, stream, wanted, self.log.log_time()));
+            }
+        }
+    }
+
+    /// The states of these targets; `None` until each has its push.
+    fn statuses(&self, stream: &StreamName, targets: &[StreamTarget]) -> Option<Vec<TargetStatus>> {
+        let now = self.log.log_time();
+        let mut pushes = self.pushes.lock();
+        let pushes = pushes.get_mut(stream)?;
+        let status = |wanted: &StreamTarget| {
+            let push = pushes.iter_mut().find(|push| push.leads_to(wanted))?;
+            Some(push.refresh(&self.starter, stream, now))
+        };
+        targets.iter().map(status).collect()
+    }
+
+    /// Saves each new state of the targets, while the stream is published here.
+    async fn report(&self, attempt: &Attempt<ForwardingJob>) {
+        let stream = StreamName::from(attempt.name.as_str());
+        let mut looks = interval(LOOK_EVERY);
+        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
+        let mut saved = None;
+        while self.registry.publisher_of(&stream).is_some() {
+            if let Some(targets) = self.statuses(&stream, &attempt.spec) {
+                let report = TargetsReport { epoch: attempt.epoch, targets };
+                // Without its lease the attempt is cancelled.
+                if saved.as_ref() != Some(&report) && attempt.save(&report).await.is_ok() {
+                    saved = Some(report);
+                }
+            }
+            looks.tick().await;
+        }
+    }
+}
+
+impl Worker for Forwarder {
+    type Kind = ForwardingJob;
+
+    fn can_run(&self, stream: &str, _: &Vec<StreamTarget>) -> bool {
+        self.registry.publisher_of(&stream.into()).is_some()
+    }
+
+    async fn run(&self, attempt: Attempt<ForwardingJob>) -> AttemptEnd<ForwardingJob> {
+        attempt.cancel.run_until_cancelled(self.report(&attempt)).await;
+        AttemptEnd::Release
+    }
+}
