@@ -1,0 +1,119 @@
+//! Endpoints of links, which show two hosts in each other's room: `/v1/rooms/{room}/links`.
+
+use axum::{Json, extract::State, http::StatusCode};
+use im_core::wire::pb;
+use platform_http::{
+    Caller, Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::{error::ErrorCode, id::RoomName};
+use state_machine::links::{self, Command, Host, Link, Links};
+
+use super::request::RestRequest;
+use crate::{GatewayState, api::egress::minted};
+
+const ALL: &str = "/v1/rooms/{room}/links";
+const ONE: &str = "/v1/rooms/{room}/links/{id}";
+
+const CREATE: Operation = Operation {
+    created: true,
+    ..Operation::new(
+        ("POST", ALL),
+        Some("RoomLinkSpec"),
+        "RoomLink",
+        "Shows a host of this room and a host of another in each other's room. Needs roomRecord for all rooms.",
+    )
+};
+const LIST: Operation = Operation::new(
+    ("GET", ALL),
+    None,
+    "RoomLinks",
+    "Lists the links of a room. Needs roomAdmin or roomRecord for the room.",
+);
+const END: Operation = Operation::new(
+    ("DELETE", ONE),
+    None,
+    "Done",
+    "Ends a link, from either of its rooms. Needs roomAdmin or roomRecord for the room.",
+);
+
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+    endpoints.route(LIST, list).route(CREATE, create).route(END, end)
+}
+
+/// A token names at most one room, so only a back end's or an operator's passes this for two.
+/// `destinationRoom` does not count: it lets somebody into a room, and must not take anybody out.
+fn require_rights(caller: &Caller, room: &RoomName) -> Result<(), Error> {
+    caller.require_room_admin(room).or_else(|_| caller.require_egress(room))
+}
+
+async fn create(
+    State(api): State<GatewayState>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: RestRequest,
+) -> Result<(StatusCode, Json<pb::RoomLink>), Error> {
+    require_rights(&request.caller, &room)?;
+    let pb::RoomLinkSpec { identity, peer_room, peer_identity } = request.body()?;
+    if identity.is_empty() || peer_room.is_empty() || peer_identity.is_empty() {
+        return Err(Error::Malformed("a link needs identity, peerRoom and peerIdentity"));
+    }
+    let peer = Host { room: peer_room.into(), identity: peer_identity.into() };
+    require_rights(&request.caller, &peer.room)?;
+
+    let id = minted("LK_", &rand::random::<[u8; 12]>());
+    let hosts = [Host { room: room.clone(), identity: identity.into() }, peer];
+    let linked = api.submit::<Links>(&Command::Create { id, hosts }).await;
+    if linked.as_ref().is_err_and(|error| error.code() == ErrorCode::TooMany) {
+        metrics::counter!("stoa_room_links_refused_total").increment(1);
+    }
+    Ok((StatusCode::CREATED, Json(to_wire(&api, &room, linked?))))
+}
+
+async fn list(
+    State(api): State<GatewayState>,
+    PathParameters(room): PathParameters<RoomName>,
+    request: RestRequest,
+) -> Result<Json<pb::RoomLinks>, Error> {
+    require_rights(&request.caller, &room)?;
+    api.log.linearizable().await?;
+    // Catching up may have brought a revocation.
+    api.authenticator.check_not_revoked(&request.caller)?;
+
+    let name = room.clone();
+    let links = api.log.read(move |rows| links::of_room(rows, &name)).await?;
+    let links = links.into_iter().map(|link| to_wire(&api, &room, link)).collect();
+    Ok(Json(pb::RoomLinks { links }))
+}
+
+async fn end(
+    State(api): State<GatewayState>,
+    PathParameters((room, id)): PathParameters<(RoomName, String)>,
+    request: RestRequest,
+) -> Result<Json<pb::Done>, Error> {
+    require_rights(&request.caller, &room)?;
+    api.submit::<Links>(&Command::End { room, id }).await?;
+    Ok(Json(pb::Done {}))
+}
+
+/// A link as one of its rooms sees it.
+fn to_wire(api: &GatewayState, room: &RoomName, link: Link) -> pb::RoomLink {
+    let is_live = link.is_live(&api.log.state());
+    let (state, fault) = match link.fault {
+        _ if is_live => ("live", String::new()),
+        Some(fault) => ("failed", fault),
+        None => ("waiting", String::new()),
+    };
+
+    let [first, second] = link.hosts;
+    let (own, peer) = if first.room == *room { (first, second) } else { (second, first) };
+    pb::RoomLink {
+        id: link.id,
+        room: own.room.to_string(),
+        identity: own.identity.to_string(),
+        peer_room: peer.room.to_string(),
+        peer_identity: peer.identity.to_string(),
+        state: state.to_owned(),
+        fault,
+        created_at: link.created_at.0,
+    }
+}
