@@ -2,9 +2,11 @@
 //! tokens.
 //!
 //! The path without an id addresses the room's newest egress. `spec` converts the egress spec,
-//! `recording` its recording settings, `images` its logo and background.
+//! `recording` its recording settings, `images` its logo and background. `mixes` serves the
+//! egresses that mix live streams.
 
 mod images;
+mod mixes;
 mod recording;
 mod spec;
 #[cfg(test)]
@@ -92,7 +94,7 @@ const LIST_STREAMS: Operation = Operation {
 };
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints
+    mixes::endpoints(endpoints)
         .route(SHOW_NEWEST, show)
         .route(SHOW, show)
         .route(START, start)

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     State, Transaction,
     agent_table::{self, ID_COUNT},
+    mixes,
     outbox::mix,
 };
 
@@ -79,6 +80,11 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
 }
 
 fn add_default_dispatch(tx: &mut Transaction<'_>, room: &RoomName) {
+    // An agent would speak into the mix.
+    if mixes::is_mix_room(room) {
+        return;
+    }
+
     let spec = DispatchSpec::default();
     let agents = &tx.state().agents;
     let mut row = agents.row(room);

@@ -27,7 +27,7 @@ pub use self::{
 use crate::{
     Domain, State, Tick, Transaction,
     jobs::Leased,
-    outbox,
+    mixes, outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
@@ -154,6 +154,7 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
         tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
         outbox::on_egress(tx, event);
         jobs::follow(tx, event);
+        mixes::on_egress(tx, &event.egress);
         if event.kind == EventKind::Started {
             tx.wake_leader();
         }

@@ -1,0 +1,153 @@
+//! Endpoints of streams that are mixed from other streams: `/v1/streams/{stream}/mix`.
+
+use axum::{Json, extract::State};
+use im_core::wire::{normalise, pb};
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::{
+    egress::{Egress, EgressSpec},
+    error::ErrorCode,
+    id::StreamName,
+    ingress::{Ingress, State as IngressState},
+};
+use state_machine::mixes::{self, Action, Command, Mix, MixInput, Mixes};
+
+use super::{images, spec};
+use crate::{
+    GatewayState,
+    api::egress::{egress_id, minted},
+    rest::request::RestRequest,
+};
+
+const PATH: &str = "/v1/streams/{stream}/mix";
+
+const SET: Operation = Operation::new(
+    ("PUT", PATH),
+    Some("StreamMixSpec"),
+    "StreamMix",
+    "Mixes several streams into this one, or replaces the inputs and settings of its mix. Needs roomRecord for all rooms.",
+);
+const SHOW: Operation = Operation::new(
+    ("GET", PATH),
+    None,
+    "StreamMix",
+    "Returns the mix of a stream, with the state of each input.",
+);
+const END: Operation =
+    Operation::new(("DELETE", PATH), None, "Done", "Ends a mix, and removes all its parts.");
+
+pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
+    endpoints.route(SHOW, show).route(SET, set).route(END, end)
+}
+
+async fn set(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::StreamMix>, Error> {
+    request.caller.require_record_all()?;
+    if api.config.live.is_mixing_disabled {
+        return Err(ErrorCode::LiveDisabled.into());
+    }
+    let pb::StreamMixSpec { inputs, output } = request.body()?;
+    let mut spec = Box::new(read_output(&api, &request, &output.unwrap_or_default()).await?);
+    let input =
+        |given: pb::StreamMixInputSpec| MixInput { stream: given.stream.into(), name: given.name };
+    let inputs = inputs.into_iter().map(input).collect();
+
+    let running = find(&api, &stream).await?.map(|(_, egress)| egress);
+    let before = running.as_ref().map(|egress| api.open_targets(&egress.spec.targets));
+    let account = request.caller.key.clone();
+    spec.targets = api.store_targets(&account, &spec.targets, &before.unwrap_or_default()).await?;
+
+    let (egress, action) = if let Some(egress) = running {
+        (egress.id, Action::Update { inputs, spec })
+    } else {
+        let quota = api.config.live.quota;
+        let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();
+        (egress_id(rand::random()), Action::Start { inputs, spec, account, quota, room_sid })
+    };
+    let mix = api.submit::<Mixes>(&Command { stream, egress, action }).await?;
+    let egress = api.log.state().egresses.egress(&mix.egress).cloned().ok_or(Error::NotFound)?;
+    Ok(Json(to_wire(&api, &request, &mix, &egress)))
+}
+
+async fn show(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::StreamMix>, Error> {
+    request.caller.require_record_all()?;
+    let (mix, egress) = find(&api, &stream).await?.ok_or(Error::NotFound)?;
+    Ok(Json(to_wire(&api, &request, &mix, &egress)))
+}
+
+async fn end(
+    State(api): State<GatewayState>,
+    PathParameters(stream): PathParameters<StreamName>,
+    request: RestRequest,
+) -> Result<Json<pb::Done>, Error> {
+    request.caller.require_record_all()?;
+    let (mix, _) = find(&api, &stream).await?.ok_or(Error::NotFound)?;
+    api.submit::<Mixes>(&Command { stream, egress: mix.egress, action: Action::End }).await?;
+    Ok(Json(pb::Done {}))
+}
+
+/// The mix that makes a stream now, with its egress.
+async fn find(api: &GatewayState, stream: &StreamName) -> Result<Option<(Mix, Egress)>, Error> {
+    api.log.linearizable().await?;
+    let stream = stream.clone();
+    let Some(mix) = api.log.read(move |rows| mixes::of_stream(rows, &stream)).await? else {
+        return Ok(None);
+    };
+    let egress = api.log.state().egresses.egress(&mix.egress).cloned();
+    Ok(egress.filter(Egress::runs).map(|egress| (mix, egress)))
+}
+
+/// The spec of the egress: the defaults, and what `output` says.
+async fn read_output(
+    api: &GatewayState,
+    request: &RestRequest,
+    given: &pb::BypassSpec,
+) -> Result<EgressSpec, Error> {
+    if given.stream.is_some() {
+        return Err(Error::Malformed("output.stream: the path names the stream"));
+    }
+    let fields = request.fields.get("output").and_then(serde_json::Value::as_object);
+    let mut fields = fields.cloned().unwrap_or_default();
+    normalise::rename("BypassSpec", &mut fields);
+
+    let mut spec = EgressSpec::default();
+    spec::begin(&mut spec, given);
+    spec::apply(&mut spec, given, &fields)?;
+    images::check(&api.config.live.images, given).await?;
+    Ok(spec)
+}
+
+fn to_wire(api: &GatewayState, request: &RestRequest, mix: &Mix, egress: &Egress) -> pb::StreamMix {
+    let state = api.log.state();
+    let input =
+        |input: &MixInput| input_to_wire(input, state.ingresses.ingress(&mix.ingress_of(input)));
+    pb::StreamMix {
+        stream: mix.stream.to_string(),
+        inputs: mix.inputs.iter().map(input).collect(),
+        output: Some(spec::to_wire(egress, api.playback(&request.parts.headers, &mix.stream))),
+    }
+}
+
+fn input_to_wire(input: &MixInput, ingress: Option<&Ingress>) -> pb::StreamMixInput {
+    let (state, fault) = match ingress.map(|ingress| &ingress.state) {
+        Some(IngressState::Waiting | IngressState::Complete) => ("waiting", String::new()),
+        Some(IngressState::Live { .. }) => ("live", String::new()),
+        Some(IngressState::Failed(fault)) => ("failed", fault.to_string()),
+        None => ("failed", "its ingress was deleted: repeat the PUT".to_owned()),
+    };
+    pb::StreamMixInput {
+        stream: input.stream.to_string(),
+        name: input.name.clone(),
+        state: state.to_owned(),
+        fault,
+    }
+}

@@ -1,0 +1,118 @@
+//! Tests of mixes of live streams.
+
+use alloc::{boxed::Box, format, string::String, vec::Vec};
+
+use proto::{
+    egress::{self, command::Quota},
+    error::{ErrorCode, NodeError},
+};
+
+use super::{Action, Command, IDLE_MAX, Mix, MixInput, Mixes, of_stream};
+use crate::{egress::Egresses, tests::Replica};
+
+fn inputs(streams: &[&str]) -> Vec<MixInput> {
+    streams.iter().map(|&stream| MixInput { stream: stream.into(), name: String::new() }).collect()
+}
+
+fn change(replica: &mut Replica, stream: &str, id: &str, action: Action) -> Result<Mix, NodeError> {
+    replica.apply::<Mixes>(&Command { stream: stream.into(), egress: id.into(), action })
+}
+
+fn start(replica: &mut Replica, stream: &str, id: &str, from: &[&str]) -> Result<Mix, NodeError> {
+    let action = Action::Start {
+        inputs: inputs(from),
+        spec: Box::default(),
+        account: "shop".into(),
+        quota: Quota { egresses: 2, minutes: 0 },
+        room_sid: format!("RM_{id}").into(),
+    };
+    change(replica, stream, id, action)
+}
+
+/// The numbers of open rooms, running egresses and ingresses.
+fn parts(replica: &Replica) -> (usize, usize, usize) {
+    let state = replica.machine.state();
+    let running = state.egresses.egresses().filter(|egress| egress.runs()).count();
+    (state.rooms.count(), running, state.ingresses.ingresses().count())
+}
+
+#[test]
+fn a_mix_makes_its_parts_and_removes_them() {
+    let mut replica = Replica::default();
+    let mix = start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    assert_eq!(start(&mut replica, "duel", "1", &["red", "blue"]).unwrap(), mix);
+    assert_eq!(parts(&replica), (1, 1, 2));
+
+    change(&mut replica, "duel", "1", Action::End).unwrap();
+    assert_eq!(parts(&replica), (0, 0, 0));
+    assert_eq!(of_stream(&replica.rows, &"duel".into()), None);
+    assert_eq!(replica.tick(&[1]), 0);
+}
+
+#[test]
+fn an_update_touches_only_the_inputs_that_change() {
+    let mut replica = Replica::default();
+    start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    let began = replica.at;
+    replica.at = began + IDLE_MAX / 2;
+
+    let update = Action::Update { inputs: inputs(&["red", "green"]), spec: Box::default() };
+    change(&mut replica, "duel", "1", update).unwrap();
+    let ingresses = replica.machine.state().ingresses.ingresses();
+    let made: Vec<_> = ingresses.map(|one| (one.guest.identity.as_str(), one.created_at)).collect();
+    assert_eq!(made, [("green", replica.at), ("red", began)]);
+}
+
+#[test]
+fn a_refused_mix_leaves_no_part() {
+    let mut replica = Replica::default();
+    start(&mut replica, "duel", "1", &["red"]).unwrap();
+    start(&mut replica, "show", "2", &["duel"]).unwrap();
+    for (stream, from, code) in [
+        ("other", &["red"][..], ErrorCode::TooManyMixes),
+        ("duel", &["blue"], ErrorCode::AlreadyLive),
+        ("other", &[], ErrorCode::MixSpecInvalid),
+        ("other", &["red", "red"], ErrorCode::MixSpecInvalid),
+        ("other", &["a/b"], ErrorCode::MixSpecInvalid),
+        ("other", &["other"], ErrorCode::MixSpecInvalid),
+        ("red", &["show"], ErrorCode::MixSpecInvalid),
+    ] {
+        assert_eq!(start(&mut replica, stream, "3", from).unwrap_err().code, code, "{from:?}");
+        assert_eq!(parts(&replica), (2, 2, 2));
+    }
+}
+
+#[test]
+fn a_mix_ends_with_its_egress() {
+    let mut replica = Replica::default();
+    start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
+    replica.apply::<Egresses>(&stop).unwrap();
+
+    assert_eq!((replica.tick(&[1]), replica.tick(&[1])), (1, 0));
+    assert_eq!(parts(&replica), (0, 0, 0));
+}
+
+#[test]
+fn a_mix_without_any_published_input_ends() {
+    let mut replica = Replica::default();
+    start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    replica.at = replica.at + IDLE_MAX;
+
+    while replica.tick(&[1]) > 0 {}
+    assert_eq!(parts(&replica), (0, 0, 0));
+}
+
+#[test]
+fn the_name_of_an_ended_mix_can_be_mixed_again_at_once() {
+    let mut replica = Replica::default();
+    start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
+    let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
+    replica.apply::<Egresses>(&stop).unwrap();
+
+    start(&mut replica, "duel", "2", &["red"]).unwrap();
+    let late = change(&mut replica, "duel", "1", Action::End);
+    assert_eq!(late.unwrap_err().code, ErrorCode::NotFound);
+    replica.tick(&[1]);
+    assert_eq!(parts(&replica), (1, 1, 1));
+}
