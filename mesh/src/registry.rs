@@ -53,6 +53,10 @@ pub enum Channel {
     HlsRelay = 29,
     /// The agent workers of each node, and offers of jobs to them.
     Agents = 30,
+    /// How many viewers of each live stream a node has.
+    Viewers = 31,
+    /// Questions about the address and the protocol of an encoder.
+    Encoders = 32,
 }
 
 impl Channel {
@@ -74,11 +78,13 @@ impl Channel {
             | Self::Tasks
             | Self::Publishers
             | Self::Agents
+            | Self::Encoders
             | Self::Renditions => ConnectionClass::Main,
             Self::ChatSoftState
             | Self::RoomData
             | Self::LiveStreams
             | Self::HlsRelay
+            | Self::Viewers
             | Self::ForwardedHttp
             | Self::Files
             | Self::Blobs

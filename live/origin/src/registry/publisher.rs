@@ -13,6 +13,7 @@ use proto::id::StreamName;
 
 use super::{
     StreamRegistry,
+    events::PublisherChange,
     remote_streams::PullPermit,
     stream::{FaultStage, Stream},
 };
@@ -38,6 +39,9 @@ impl Publisher {
             return false;
         }
         let is_frame = matches!(unit, Unit::Frame(_));
+        if let Unit::Frame(frame) = &unit {
+            self.stream.audience.add_media(frame.data.len());
+        }
         let now = self.registry.shared.clock.now();
         if log.is_free(now) {
             // Another node may have replaced it during its silence, and that publisher must win.
@@ -45,6 +49,9 @@ impl Publisher {
         }
         let is_news = log.push(now, unit);
         let begins = is_news && is_frame && !self.is_coded.swap(true, Ordering::Relaxed);
+        if begins {
+            self.stream.events.on_first_frame(&log, now);
+        }
         let configs =
             begins.then(|| log.configs()).map(|(video, audio)| (video.cloned(), audio.cloned()));
         drop(log);
@@ -110,8 +117,10 @@ impl Drop for Publisher {
         }
         if self.ended {
             log.on_ended(now);
+            self.stream.events.close(PublisherChange::Stopped);
         } else {
             log.on_interrupted(now);
+            self.stream.events.close(PublisherChange::Lost);
         }
         drop(log);
         self.stream.announce();

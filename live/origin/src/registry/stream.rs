@@ -2,7 +2,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
+    },
 };
 
 use live_core::{gop_cache::GopCache, hls::ViewerEstimate};
@@ -10,7 +13,11 @@ use parking_lot::{Mutex, MutexGuard, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
-use super::{Claim, Eviction, StreamInfo};
+use super::{
+    Claim, Eviction, StreamInfo,
+    audience::AudienceMeter,
+    events::{EventQueue, PublisherChange, PublisherLog},
+};
 use crate::clock::unix_ms;
 
 /// The stage at which a stream loses media.
@@ -65,13 +72,23 @@ pub(super) struct Stream {
     pub(super) viewers: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
     pub(super) hls_viewers: Mutex<ViewerEstimate>,
+    /// Its viewers by protocol, and their bytes.
+    pub(super) audience: AudienceMeter,
+    /// Reports what its publishers do.
+    pub(super) events: PublisherLog,
     /// Human-readable faults of the latest publisher's stream, by stage.
     faults: Mutex<BTreeMap<FaultStage, String>>,
 }
 
 impl Stream {
-    pub(super) fn new(name: StreamName, log: GopCache, hls_viewers: ViewerEstimate) -> Self {
+    pub(super) fn new(
+        name: StreamName,
+        log: GopCache,
+        hls_viewers: ViewerEstimate,
+        events: Arc<EventQueue>,
+    ) -> Self {
         Self {
+            events: PublisherLog::new(name.clone(), events),
             name,
             log: RwLock::new(log),
             updates: watch::Sender::new(0),
@@ -82,6 +99,7 @@ impl Stream {
             is_copy: AtomicBool::new(false),
             viewers: AtomicUsize::new(0),
             hls_viewers: Mutex::new(hls_viewers),
+            audience: AudienceMeter::default(),
             faults: Mutex::default(),
         }
     }
@@ -102,6 +120,7 @@ impl Stream {
 
     /// Gives it to another publisher, who gets a number.
     pub(super) fn pass_to(&self, is_copy: bool) -> usize {
+        self.events.close(PublisherChange::Lost);
         self.is_copy.store(is_copy, Ordering::Relaxed);
         self.renew_claim();
         self.faults().clear();

@@ -41,6 +41,16 @@ pub enum WebhookKind {
     ScreenshotTaken,
     /// Media of a stream cannot be forwarded, segmented or recorded.
     StreamFault,
+    /// The first frame of a stream arrived.
+    StreamStarted,
+    /// A stream's publisher was lost, or fell silent.
+    StreamInterrupted,
+    /// Media of an interrupted stream arrives again.
+    StreamResumed,
+    /// A stream with failover went over to another input.
+    StreamSwitched,
+    /// A stream is over.
+    StreamEnded,
 }
 
 impl WebhookKind {
@@ -67,6 +77,11 @@ impl WebhookKind {
             Self::RecordingFailed => "recording_failed",
             Self::ScreenshotTaken => "screenshot_taken",
             Self::StreamFault => "stream_fault",
+            Self::StreamStarted => "stream_started",
+            Self::StreamInterrupted => "stream_interrupted",
+            Self::StreamResumed => "stream_resumed",
+            Self::StreamSwitched => "stream_switched",
+            Self::StreamEnded => "stream_ended",
         }
     }
 }
