@@ -40,6 +40,8 @@ pub mod recordings;
 pub mod rooms;
 pub mod sms;
 mod snapshot;
+pub mod stream_sessions;
+pub mod stream_viewers;
 mod table;
 pub mod tasks;
 #[cfg(test)]
@@ -83,4 +85,6 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<mixes::Mixes>(),
     Registration::of::<agents::Agents>(),
     Registration::of::<data_blobs::DataBlobs>(),
+    Registration::of::<stream_sessions::StreamSessions>(),
+    Registration::of::<stream_viewers::StreamViewers>(),
 ];

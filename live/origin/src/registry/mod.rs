@@ -7,12 +7,15 @@
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
 //! `access` signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one
 //! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
-//! `bans`; `eviction` and `seats` disconnecting publishers and viewers.
+//! `bans`; `eviction` and `seats` disconnecting publishers and viewers;
+//! `events` what publishers do; `audience` viewers by protocol, of all nodes.
 
 mod access;
 mod admission;
+mod audience;
 mod bans;
 mod claims;
+mod events;
 mod eviction;
 mod hls_answers;
 mod publisher;
@@ -43,14 +46,17 @@ use tokio::sync::{broadcast, watch};
 
 use self::{
     admission::Admission,
+    events::EventQueue,
     remote_streams::{PullPermit, RemoteStreams},
     stream::Stream,
     viewer::ReaderKind,
 };
 pub use self::{
     admission::{BackEnd, Grant, Verdict},
+    audience::{AudienceSample, ViewerCounts},
     bans::{Banned, ViewerId},
     claims::{Claim, RemotePublishers},
+    events::{PublisherChange, PublisherEvent, PublisherEvents, PublisherSource, PublisherStatus},
     eviction::Eviction,
     publisher::Publisher,
     remote_streams::RemotePull,
@@ -147,6 +153,9 @@ struct RegistryInner {
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
     faults: broadcast::Sender<StreamFault>,
+    events: Arc<EventQueue>,
+    /// The viewers of all other nodes together.
+    remote_viewers: RwLock<BTreeMap<StreamName, ViewerCounts>>,
     remote: RwLock<RemoteStreams>,
     remote_publishers: OnceLock<Arc<dyn RemotePublishers>>,
     /// The node is being removed from its cluster, and takes no publishers.
@@ -187,6 +196,8 @@ impl StreamRegistry {
             keys: RwLock::default(),
             changes: watch::Sender::new(0),
             faults: broadcast::Sender::new(FAULTS_MAX),
+            events: Arc::default(),
+            remote_viewers: RwLock::default(),
             remote,
             remote_publishers: OnceLock::new(),
             is_leaving: AtomicBool::new(false),
@@ -278,7 +289,8 @@ impl StreamRegistry {
         }
         let log = GopCache::new(now, self.shared.config.flush_every);
         let hls_viewers = ViewerEstimate::new(self.shared.config.hls_viewer_timeout);
-        let stream = Arc::new(Stream::new(name.clone(), log, hls_viewers));
+        let events = Arc::clone(&self.shared.events);
+        let stream = Arc::new(Stream::new(name.clone(), log, hls_viewers, events));
         streams.insert(name.clone(), Arc::clone(&stream));
         Ok(stream)
     }
