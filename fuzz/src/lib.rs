@@ -7,16 +7,16 @@
 //! Codemap: [`http`] tokens, join requests, WHIP bodies, descriptions; [`signalling`] frames and
 //! whole sessions; [`agents`] frames of workers; [`im`] chat frames; [`passwords`] imported hashes;
 //! [`packets`] STUN, framing, payload descriptors; [`forwarding`] the forwarding core; [`rtp`] RTP,
-//! RTCP and repairs, [`srtp`] changes of keys; [`live`] RTMP and FLV; [`rtsp`] cameras;
-//! [`live_rtp`] packets into frames; [`media`] HLS requests, signed URLs, codec configurations,
-//! recordings; [`state`] commands, log segments, backups; [`turn`] TURN; [`relay`] links between
-//! nodes; [`join`] joining a cluster; [`push_targets`] their registration; [`callbacks`] back ends'
-//! answers, captions; [`files`] tus and links; [`uploads`] their content; [`sms`] numbers and
-//! templates; [`carriers`] SMPP, CMPP and receipts; [`mp4`] boxes; [`packaging`] MP4 files and
-//! CPIX; [`sources`] fetched HLS; [`export_names`] patterns of file names; [`subtitle_upload`]
-//! subtitles; [`inspection`] what ffmpeg reports; [`dash`] fetched DASH; [`mps`] the compatibility
-//! endpoint; [`pages`] recorded pages; [`mirror`] paths at an old server; [`mutate`] seeded
-//! mutations.
+//! RTCP and repairs, [`srtp`] changes of keys; [`live`] RTMP and FLV; [`rtsp`] cameras; [`srt`]
+//! SRT; [`live_rtp`] packets into frames; [`media`] HLS requests, signed URLs, codec
+//! configurations, recordings; [`state`] commands, log segments, backups; [`turn`] TURN; [`relay`]
+//! links between nodes; [`join`] joining a cluster; [`push_targets`] their registration;
+//! [`callbacks`] back ends' answers, captions; [`files`] tus and links; [`uploads`] their content;
+//! [`sms`] numbers and templates; [`carriers`] SMPP, CMPP and receipts; [`mp4`] boxes;
+//! [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS; [`export_names`] patterns of file
+//! names; [`subtitle_upload`] subtitles; [`inspection`] what ffmpeg reports; [`dash`] fetched DASH;
+//! [`mps`] the compatibility endpoint; [`pages`] recorded pages; [`mirror`] paths at an old server;
+//! [`mutate`] seeded mutations.
 
 pub mod agents;
 pub mod callbacks;
@@ -47,6 +47,7 @@ pub mod rtsp;
 pub mod signalling;
 pub mod sms;
 pub mod sources;
+pub mod srt;
 pub mod srtp;
 pub mod state;
 pub mod subtitle_upload;
@@ -108,6 +109,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "rtsp_camera", run: rtsp::camera },
     Target { name: "rtmp_server", run: live::rtmp_server },
     Target { name: "rtmp_client", run: live::rtmp_client },
+    Target { name: "srt_caller", run: srt::caller },
     Target { name: "password_hash", run: passwords::hash },
     Target { name: "push_registration", run: push_targets::registration },
     Target { name: "callback_answer", run: callbacks::answer },

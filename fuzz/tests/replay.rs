@@ -116,6 +116,7 @@ replays! {
     any_camera_is_played_or_left "rtsp_camera";
     any_publisher_or_player_is_served_or_refused "rtmp_server";
     any_answer_to_a_push_is_read_or_refused "rtmp_client";
+    any_srt_caller_is_served_or_rejected "srt_caller";
     any_imported_hash_is_read_or_refused "password_hash";
     any_push_target_is_read_or_refused "push_registration";
     any_answer_of_a_back_end_is_read_or_refused "callback_answer";

@@ -1,0 +1,252 @@
+//! One SRT caller, from its admission to its end.
+
+use std::{sync::Arc, time::Duration};
+
+use live_core::{
+    srt::{CloseReason, ConnectRequest, Connection, Event, Rejection, Statistics, Terms},
+    url_signing::{AccessDenied, AccessRequest, Action, Protocol},
+};
+use proto::time::Instant;
+use tokio::{
+    sync::mpsc,
+    task::spawn_blocking,
+    time::{sleep, timeout},
+};
+
+use super::{ServerContext, socket::Path};
+use crate::{
+    TsPublishError, TsPublisher,
+    registry::{Publisher, StreamError},
+};
+
+/// A publisher that sends neither audio nor video for this long has gone.
+const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
+/// How long a caller is remembered after its end: as long as libsrt repeats a handshake. Each
+/// repetition must get the same answer, and must not cost another question to the back end.
+const LINGER: Duration = Duration::from_secs(3);
+
+/// Why a push ends without the caller saying so.
+#[derive(Debug, thiserror::Error)]
+enum Fault {
+    #[error("the caller timed out")]
+    TimedOut,
+    #[error("timed out waiting for audio or video")]
+    Silent,
+    #[error(transparent)]
+    Publish(#[from] TsPublishError),
+}
+
+/// An accepted caller. Dropping it tells the caller, which can then reconnect without a timeout.
+struct Caller {
+    context: Arc<ServerContext>,
+    path: Path,
+    connection: Connection,
+    datagrams: mpsc::Receiver<Vec<u8>>,
+    media_arrived: Instant,
+}
+
+/// Serves a caller to its end.
+pub(super) async fn serve(
+    context: Arc<ServerContext>,
+    path: Path,
+    request: ConnectRequest,
+    mut datagrams: mpsc::Receiver<Vec<u8>>,
+) {
+    let admitted = admit(&context, path, &request).await;
+    // One answer serves all the repetitions that came meanwhile.
+    while datagrams.try_recv().is_ok() {}
+
+    match admitted {
+        Ok((terms, publisher)) => {
+            metrics::counter!("stoa_srt_connections_total").increment(1);
+            let now = context.clock.now();
+            let connection = Connection::accept(now, terms);
+            let mut caller = Caller { context, path, connection, datagrams, media_arrived: now };
+            caller.publish(publisher).await;
+            let _always_elapses = timeout(LINGER, caller.repeat_shutdown()).await;
+        }
+        Err(rejection) => {
+            metrics::counter!("stoa_srt_rejected_total").increment(1);
+            let answer = request.reject(rejection);
+            let repeat = async {
+                context.socket.send(path, &answer);
+                while datagrams.recv().await.is_some() {
+                    context.socket.send(path, &answer);
+                }
+            };
+            let _always_elapses = timeout(LINGER, repeat).await;
+        }
+    }
+}
+
+/// The passphrase is checked first, so that a caller without it never holds a stream's name.
+async fn admit(
+    context: &Arc<ServerContext>,
+    path: Path,
+    request: &ConnectRequest,
+) -> Result<(Terms, Publisher), Rejection> {
+    let address = path.remote.ip().to_canonical();
+    let terms = negotiate(context, request).await.inspect_err(|rejection| {
+        tracing::info!(%address, %rejection, "SRT caller rejected");
+    })?;
+
+    let access_request = AccessRequest {
+        action: Action::Push,
+        protocol: Protocol::Srt,
+        stream: &terms.stream_id.stream,
+        query: &terms.stream_id.query,
+        referer: None,
+        address: Some(address),
+    };
+    let publisher = context.registry.publish(&access_request).await.map_err(rejection_for)?;
+    tracing::info!(stream = %publisher.name(), latency = ?terms.latency, "SRT caller accepted");
+    Ok((terms, publisher))
+}
+
+async fn negotiate(
+    context: &Arc<ServerContext>,
+    request: &ConnectRequest,
+) -> Result<Terms, Rejection> {
+    if context.passphrase.is_none() {
+        return request.negotiate(None);
+    }
+    // After that long the caller has given up.
+    let turn = timeout(LINGER, context.key_derivations.acquire()).await;
+    let Ok(Ok(_permit)) = turn else { return Err(Rejection::Overloaded) };
+
+    let context = Arc::clone(context);
+    let request = request.clone();
+    let negotiated = spawn_blocking(move || request.negotiate(context.passphrase.as_deref())).await;
+    negotiated.unwrap_or(Err(Rejection::Overloaded))
+}
+
+fn rejection_for(refusal: StreamError) -> Rejection {
+    match refusal {
+        StreamError::Denied(AccessDenied::Name) => Rejection::StreamId,
+        StreamError::Denied(
+            AccessDenied::Unsigned | AccessDenied::Forged | AccessDenied::Expired,
+        ) => Rejection::Unauthorized,
+        StreamError::Busy => Rejection::Conflict,
+        StreamError::Full => Rejection::Overloaded,
+        StreamError::Unanswered => Rejection::Unavailable,
+        _ => Rejection::Forbidden,
+    }
+}
+
+impl Caller {
+    async fn publish(&mut self, publisher: Publisher) {
+        let mut publisher = TsPublisher::new(publisher);
+        match self.receive(&mut publisher).await {
+            Ok(()) => publisher.end(),
+            Err(fault) => {
+                let stream = publisher.publisher().name();
+                tracing::info!(%stream, %fault, "SRT publish ended with an error");
+            }
+        }
+        self.close();
+    }
+
+    /// Passes on what comes, until the caller says that this was all.
+    async fn receive(&mut self, publisher: &mut TsPublisher) -> Result<(), Fault> {
+        loop {
+            let now = self.context.clock.now();
+            self.connection.handle_timeout(now);
+            let closed = self.deliver(now, publisher)?;
+            self.flush();
+            count(self.connection.take_statistics());
+
+            match closed {
+                Some(CloseReason::Shutdown) => return Ok(()),
+                Some(CloseReason::TimedOut) => return Err(Fault::TimedOut),
+                None if now.since(self.media_arrived) >= SILENT_FOR_MAX => {
+                    return Err(Fault::Silent);
+                }
+                None => self.read_until_timeout(now).await,
+            }
+        }
+    }
+
+    fn deliver(
+        &mut self,
+        now: Instant,
+        publisher: &mut TsPublisher,
+    ) -> Result<Option<CloseReason>, TsPublishError> {
+        while let Some(event) = self.connection.poll_event(now) {
+            match event {
+                Event::Payload { bytes, follows_loss } => {
+                    if follows_loss {
+                        publisher.handle_loss();
+                    }
+                    if publisher.handle_input(bytes)? {
+                        self.media_arrived = now;
+                    }
+                }
+                Event::Closed(reason) => return Ok(Some(reason)),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Datagrams are answered at once, but delivered only at timeouts, a few at a time.
+    async fn read_until_timeout(&mut self, now: Instant) {
+        let deadline = self.connection.next_timeout().unwrap_or(now);
+        let mut elapsed = std::pin::pin!(sleep(deadline.since(now)));
+        loop {
+            tokio::select! {
+                () = &mut elapsed => break,
+                Some(datagram) = self.datagrams.recv() => self.handle_datagram(datagram),
+            }
+        }
+
+        // If this task was held up, what waits for it must not be given up as lost.
+        for _ in 0..self.datagrams.len() {
+            let Ok(datagram) = self.datagrams.try_recv() else { break };
+            self.handle_datagram(datagram);
+        }
+    }
+
+    /// Answers a caller that has missed the end.
+    async fn repeat_shutdown(&mut self) {
+        while let Some(datagram) = self.datagrams.recv().await {
+            self.handle_datagram(datagram);
+        }
+    }
+
+    fn handle_datagram(&mut self, datagram: Vec<u8>) {
+        self.connection.handle_datagram(self.context.clock.now(), datagram);
+        self.flush();
+    }
+
+    fn close(&mut self) {
+        self.connection.close(self.context.clock.now());
+        self.flush();
+    }
+
+    fn flush(&mut self) {
+        while let Some(datagram) = self.connection.poll_transmit() {
+            self.context.socket.send(self.path, &datagram);
+        }
+    }
+}
+
+impl Drop for Caller {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+fn count(statistics: Statistics) {
+    let Statistics { delivered, missed, lost, invalid } = statistics;
+    if delivered > 0 {
+        metrics::counter!("stoa_srt_packets_total").increment(delivered);
+    }
+    if missed > 0 {
+        metrics::counter!("stoa_srt_packets_missed_total").increment(missed);
+    }
+    if lost > 0 {
+        metrics::counter!("stoa_srt_packets_lost_total").increment(lost);
+    }
+    if invalid > 0 {
+        metrics::counter!("stoa_srt_packets_invalid_total").increment(invalid);
+    }
+}
