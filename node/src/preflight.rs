@@ -81,6 +81,8 @@ fn listeners(config: &Config) -> Vec<Listener> {
         udp("turn.udp_port", turn(config.turn.udp_port)),
     ];
     listeners.extend((0..config.shards()).map(|shard| udp("media (port_base)", config.udp(shard))));
+    let srt = config.live.srt_port.map(|port| SocketAddr::new(config.bind, port));
+    listeners.extend(srt.map(|address| udp("live.srt_port", address)));
     if !config.rtc.tcp_disabled {
         listeners.push(tcp("media (port_base)", config.ice_tcp()));
     }

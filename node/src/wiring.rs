@@ -83,6 +83,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = gateway.with_endpoints(library.endpoints());
     let listener = listen(config.http()).await?;
     crate::live::rtmps::start(&config, &tls, &live).await?;
+    crate::live::srt::start(&config, &live).await?;
     announce(&config, &addresses, &metrics);
     let routes = metrics
         .router(webhooks.clone(), live.registry())

@@ -79,6 +79,8 @@ const PACKAGES: &[Package] = &[
         For::Test,
         "webrtcbin: a WHIP sender not made by browser vendors",
     ),
+    Package("gstreamer1.0-tools", For::Test, "gst-launch-1.0, which publishes by SRT"),
+    Package("srt-tools", For::Test, "srt-live-transmit, which publishes by SRT"),
     Package("gstreamer1.0-nice", For::Test, "ICE for webrtcbin"),
     Package(
         "ffmpeg",

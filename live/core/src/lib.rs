@@ -8,11 +8,12 @@
 //!
 //! Codemap: [`media`] units, frames, time; [`worker_protocol`] messages between node and mixer;
 //! [`h264`], [`hevc`], [`aac`] codec headers; `ingest` normalisation of published units; [`amf`],
-//! [`rtmp`], [`flv`] the RTMP family; [`ts`] MPEG-TS; [`mp4`], [`hls`] segments and playlists;
-//! [`record`] contents and names of recordings; [`url_signing`] access control; [`rtp`] jitter
-//! buffer, depacketizer and packetizer; [`rtsp`] timing of camera frames; [`mix`] layout and audio
-//! mixing; [`passthrough`] egress of one participant without transcoding; [`gop_cache`] recent
-//! frames for new viewers; [`failover`] backup encoders and slates; [`utc`] dates.
+//! [`rtmp`], [`flv`] the RTMP family; [`srt`] SRT ingest; [`ts`] MPEG-TS; [`mp4`], [`hls`] segments
+//! and playlists; [`record`] contents and names of recordings; [`url_signing`] access control;
+//! [`rtp`] jitter buffer, depacketizer and packetizer; [`rtsp`] timing of camera frames; [`mix`]
+//! layout and audio mixing; [`passthrough`] egress of one participant without transcoding;
+//! [`gop_cache`] recent frames for new viewers; [`failover`] backup encoders and slates; [`utc`]
+//! dates.
 
 pub mod aac;
 pub mod amf;
@@ -32,6 +33,7 @@ pub mod record;
 pub mod rtmp;
 pub mod rtp;
 pub mod rtsp;
+pub mod srt;
 pub mod ts;
 pub mod url_signing;
 pub mod worker_protocol;

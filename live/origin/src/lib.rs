@@ -8,7 +8,7 @@
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
 //! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
-//! [`TsPublisher`] transport streams.
+//! [`srt`] SRT publishers; [`TsPublisher`] transport streams.
 
 pub mod clock;
 mod connect;
@@ -21,6 +21,7 @@ pub mod registry;
 mod request;
 pub mod rtmp;
 pub mod rtsp;
+pub mod srt;
 pub mod supervisor;
 mod ts_publisher;
 

@@ -210,6 +210,7 @@ impl Config {
         if self.live.rtmps_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
             bail!("live.rtmps_port needs a certificate: set tls.domains or tls.certificate");
         }
+        crate::live::srt::check(self)?;
         self.cluster.check()?;
         self.path_prefix()?;
         for mime in &self.rtc.codecs {

@@ -9,6 +9,7 @@ use std::{
 
 use live_core::url_signing::Network;
 use live_origin::record::S3;
+use notify_sms::SecretText;
 use platform_auth::KeyHistory;
 use proto::{level::Level, unit::Bitrate};
 use serde::{Deserialize, Serialize};
@@ -230,6 +231,15 @@ pub(crate) struct Live {
     /// off. If it is not set, a node that serves HTTPS takes 1936, or `port_base` + 10 if that
     /// was moved, provided that the port is free.
     pub(crate) rtmps_port: Option<u16>,
+    /// The UDP port of SRT. 0 turns it off. If it is not set, the node takes 9000, or `port_base`
+    /// + 11 if that was moved, provided that the port is free.
+    pub(crate) srt_port: Option<u16>,
+    /// The passphrase of 10 to 79 bytes with which every SRT encoder must encrypt. If it is empty,
+    /// none may encrypt.
+    pub(crate) srt_passphrase: SecretText,
+    /// The most SRT connections from one IPv4 address or IPv6 /64. One that was rejected or has
+    /// ended counts for three more seconds. 0 means no limit.
+    pub(crate) srt_per_address: usize,
     /// How many seconds HLS viewers can go back, from 10 to 3600. The window is held in memory for
     /// each stream that has HLS viewers.
     pub(crate) hls_window_s: u64,
@@ -423,6 +433,9 @@ impl Default for Live {
             play: AccessConfig::default(),
             rtmp_per_address: 1_000,
             rtmps_port: None,
+            srt_port: None,
+            srt_passphrase: SecretText::default(),
+            srt_per_address: 100,
             hls_window_s: 60,
             hls_unwatched_s: 0,
             pull_private_networks: false,

@@ -2,6 +2,7 @@
 
 pub(crate) mod rtmps;
 pub(crate) mod sign;
+pub(crate) mod srt;
 
 use std::time::Duration;
 

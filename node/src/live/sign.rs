@@ -48,5 +48,9 @@ pub(crate) fn print(args: &Args) -> anyhow::Result<()> {
     writeln!(out, "      http://{host}:{http}/live/{stream}.flv?{play}")?;
     writeln!(out, "      http://{host}:{http}/live/{stream}.m3u8?{play}")?;
     writeln!(out, "      http://{host}:{http}/watch/{stream}?{play}")?;
+    if let Some(port) = super::srt::address(&config).map(|address| address.port()) {
+        let push = push.replace('&', ",");
+        writeln!(out, "srt   srt://{host}:{port}?streamid=live/{stream},{push}")?;
+    }
     Ok(())
 }
