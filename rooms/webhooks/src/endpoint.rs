@@ -12,7 +12,10 @@ use reqwest::{
 };
 use state_machine::outbox::{RECEIVERS_MAX, ReceiverId, Webhook};
 
-use crate::body;
+use crate::{
+    body,
+    tencent::{self, Template, TencentReceiver},
+};
 
 /// Longest time one request may take.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
@@ -28,6 +31,8 @@ pub struct Config {
     pub urls: Vec<String>,
     /// The API key whose secret signs them.
     pub api_key: String,
+    /// The receivers of callbacks in the format of Tencent Cloud.
+    pub tencent: Vec<TencentReceiver>,
 }
 
 /// Why webhooks could not be set up.
@@ -41,6 +46,14 @@ pub enum WebhookError {
     Address {
         /// Which of the configured addresses, from 0. The address itself may hold credentials.
         index: usize,
+    },
+    /// A receiver of callbacks in Tencent's format cannot work.
+    #[error("webhook.tencent[{index}] is invalid: {cause}")]
+    Tencent {
+        /// Which of them, from 0.
+        index: usize,
+        /// What is wrong with it.
+        cause: &'static str,
     },
     /// The outbox cannot have so many receivers.
     #[error("there are more than {RECEIVERS_MAX} webhook addresses")]
@@ -62,29 +75,54 @@ pub(crate) enum Answer {
 /// A checked [`Config`].
 #[derive(PartialEq, Eq)]
 pub struct Receivers {
-    /// Each with its place in the configuration, which names it in logs.
-    urls: BTreeMap<ReceiverId, (usize, Url)>,
+    urls: BTreeMap<ReceiverId, Receiver>,
     api_key: String,
+}
+
+#[derive(PartialEq, Eq)]
+struct Receiver {
+    /// Its place in the configuration's list, which names it in logs.
+    index: usize,
+    url: Url,
+    format: Format,
+}
+
+#[derive(PartialEq, Eq)]
+enum Format {
+    LiveKit,
+    Tencent(Template),
 }
 
 impl Receivers {
     /// Checks the addresses.
     ///
     /// # Errors
-    /// [`WebhookError::TooMany`] or [`WebhookError::Address`].
-    pub fn parse(Config { urls, api_key }: Config) -> Result<Self, WebhookError> {
-        if urls.len() > RECEIVERS_MAX {
+    /// [`WebhookError::TooMany`], [`WebhookError::Address`] or [`WebhookError::Tencent`].
+    pub fn parse(config: Config) -> Result<Self, WebhookError> {
+        if config.urls.len() + config.tencent.len() > RECEIVERS_MAX {
             return Err(WebhookError::TooMany);
         }
-        let address = |(index, url): (usize, &String)| {
-            Url::parse(url)
-                .ok()
-                .filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host())
-                .map(|url| (receiver_id(&url), (index, url)))
-                .ok_or(WebhookError::Address { index })
-        };
-        let urls = urls.iter().enumerate().map(address).collect::<Result<_, _>>()?;
-        Ok(Self { urls, api_key })
+
+        let mut urls = BTreeMap::new();
+        for (index, url) in config.urls.iter().enumerate() {
+            let url = http_url(url).ok_or(WebhookError::Address { index })?;
+            let id = receiver_id(url.as_str());
+            urls.insert(id, Receiver { index, url, format: Format::LiveKit });
+        }
+
+        for (index, receiver) in config.tencent.into_iter().enumerate() {
+            let invalid = |cause: &'static str| WebhookError::Tencent { index, cause };
+            let url = http_url(&receiver.url);
+            let url = url.ok_or_else(|| invalid("its url is not an http or https address"))?;
+            let format = Format::Tencent(Template::parse(receiver).map_err(invalid)?);
+
+            // One URL may get both formats, each from a queue of its own.
+            let id = receiver_id(&format!("tencent {url}"));
+            if urls.insert(id, Receiver { index, url, format }).is_some() {
+                return Err(invalid("an earlier one has the same url"));
+            }
+        }
+        Ok(Self { urls, api_key: config.api_key })
     }
 }
 
@@ -117,10 +155,33 @@ impl Endpoints {
         self.ids().all(|receiver| state.jobs.get(&receiver.job()).is_some())
     }
 
-    /// Sends a webhook before which `dropped` others were lost.
+    /// Sends a webhook before which `dropped` others were lost. `None`: the receiver's format has
+    /// no such event.
     pub(crate) async fn send(
         &self,
+        log: &LogClient,
         receiver: ReceiverId,
+        webhook: &Webhook,
+        dropped: u32,
+    ) -> Option<Answer> {
+        let receivers = self.receivers.get();
+        let Some(receiver) = receivers.urls.get(&receiver) else { return Some(Answer::Failed) };
+        match &receiver.format {
+            Format::LiveKit => Some(self.send_event(receiver, webhook, dropped, log.now()).await),
+            Format::Tencent(template) => match tencent::body(log, template, webhook).await {
+                Ok(body) => {
+                    let request = self.client.post(receiver.url.clone()).body(body?.to_string());
+                    let request = request.header(CONTENT_TYPE, "application/json");
+                    Some(answer_to(request, &webhook.payload.event, receiver.index).await)
+                }
+                Err(_) => Some(Answer::Failed),
+            },
+        }
+    }
+
+    async fn send_event(
+        &self,
+        receiver: &Receiver,
         webhook: &Webhook,
         dropped: u32,
         now: LogTime,
@@ -133,13 +194,8 @@ impl Endpoints {
                 return Answer::Refused;
             }
         };
-        let receivers = self.receivers.get();
-        let Some(((url, address), token)) =
-            receivers.urls.get(&receiver).zip(self.sign(&body, now))
-        else {
-            return Answer::Failed;
-        };
-        post(self.client.post(address.clone()).body(body), token, event, *url).await
+        let Some(token) = self.sign(&body, now) else { return Answer::Failed };
+        post(self.client.post(receiver.url.clone()).body(body), token, event, receiver.index).await
     }
 
     fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
@@ -157,7 +213,10 @@ pub(crate) async fn post(
     url: usize,
 ) -> Answer {
     let request = request.header(CONTENT_TYPE, WEBHOOK_JSON).header(AUTHORIZATION, token);
+    answer_to(request, event, url).await
+}
 
+async fn answer_to(request: RequestBuilder, event: &str, url: usize) -> Answer {
     let mut span = platform_traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
     let error = match span.send(request).await.map(|response| response.status()) {
@@ -178,9 +237,13 @@ pub(crate) fn client_builder() -> ClientBuilder {
     platform_outbound::client_builder().timeout(REQUEST_MAX).connect_timeout(CONNECT_MAX)
 }
 
-/// The first eight bytes of the URL's SHA-256.
-fn receiver_id(url: &Url) -> ReceiverId {
-    let hash = digest(&SHA256, url.as_str().as_bytes());
+fn http_url(text: &str) -> Option<Url> {
+    Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host())
+}
+
+/// The first eight bytes of the SHA-256 of what tells a receiver apart.
+fn receiver_id(name: &str) -> ReceiverId {
+    let hash = digest(&SHA256, name.as_bytes());
     ReceiverId(u64::from_be_bytes(hash.as_ref().first_chunk().copied().unwrap_or_default()))
 }
 

@@ -7,7 +7,8 @@
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
 //! job of one receiver; `endpoint` sending; `body` the
-//! JSON; `egress` the receivers that an egress names; `counters`; `mint` ids.
+//! JSON; `tencent` callbacks in that format; `egress` the receivers that an egress names;
+//! `counters`; `mint` ids.
 
 mod body;
 mod counters;
@@ -15,6 +16,7 @@ mod egress;
 mod endpoint;
 mod intake;
 mod mint;
+mod tencent;
 #[cfg(test)]
 mod tests;
 mod worker;
@@ -48,6 +50,7 @@ use self::{
 pub use self::{
     counters::WebhookCounts,
     endpoint::{Config, Receivers, WebhookError},
+    tencent::TencentReceiver,
 };
 
 /// Most of this node's own events that wait for the log.

@@ -105,8 +105,12 @@ fn log_at(level: Level) -> (Arc<MemoryLog>, LogClient) {
 
 fn start(urls: &[&str], log: &LogClient) -> Webhooks {
     let urls = urls.iter().map(|url| (*url).to_owned()).collect();
-    Webhooks::start(Config { urls, api_key: KEY.to_owned() }, platform_auth::fixtures::keys(), log)
-        .unwrap()
+    Webhooks::start(
+        Config { urls, api_key: KEY.to_owned(), ..Config::default() },
+        platform_auth::fixtures::keys(),
+        log,
+    )
+    .unwrap()
 }
 
 fn webhooks(urls: &[&str]) -> Webhooks {
@@ -376,7 +380,8 @@ async fn a_recording_has_its_released_fields() {
 async fn a_configuration_that_cannot_work_is_refused() {
     let (_, log) = log_at(Level::JOBS);
     let new = |url: &str, api_key: &str| {
-        let config = Config { urls: vec![url.to_owned()], api_key: api_key.to_owned() };
+        let config =
+            Config { urls: vec![url.to_owned()], api_key: api_key.to_owned(), ..Config::default() };
         Webhooks::start(config, platform_auth::fixtures::keys(), &log).map(drop)
     };
     assert!(matches!(new("http://a/", "stranger"), Err(WebhookError::UnknownKey)));
@@ -387,7 +392,7 @@ async fn a_configuration_that_cannot_work_is_refused() {
     assert!(Webhooks::start(Config::default(), platform_auth::fixtures::keys(), &log).is_ok());
     let urls = vec!["http://a/".to_owned(); outbox::RECEIVERS_MAX + 1];
     let many = Webhooks::start(
-        Config { urls, api_key: KEY.to_owned() },
+        Config { urls, api_key: KEY.to_owned(), ..Config::default() },
         platform_auth::fixtures::keys(),
         &log,
     );

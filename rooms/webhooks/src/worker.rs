@@ -109,13 +109,15 @@ impl delivery::Outbox for Sender {
                 break;
             }
             dropped = dropped.saturating_add(dropped_before);
-            let answer = endpoints.send(receiver, &webhook, dropped, log.now()).await;
-            if answer == Answer::Failed {
+            let answer = endpoints.send(log, receiver, &webhook, dropped).await;
+            if answer == Some(Answer::Failed) {
                 end = TurnEnd::Failed;
                 break;
             }
-            let is_accepted = answer == Answer::Accepted;
-            counters.add_answer(is_accepted);
+            let is_accepted = answer != Some(Answer::Refused);
+            if answer.is_some() {
+                counters.add_answer(is_accepted);
+            }
             dropped = if is_accepted { 0 } else { dropped.saturating_add(1) };
             last_ack = Some(acks.push(Ack { sequence, is_accepted }).await);
             end = TurnEnd::Answered;

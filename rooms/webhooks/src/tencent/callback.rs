@@ -1,0 +1,217 @@
+//! The JSON of a callback, made of that of a webhook. Pure.
+
+use std::time::Duration;
+
+use md5::{Digest as _, Md5};
+use proto::time::LogTime;
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use state_machine::{
+    outbox::Webhook,
+    stream_sessions::{self, EndReason, Session},
+};
+
+use super::{CallbackKind, Template};
+
+/// How long a signature holds.
+const VALID_FOR: Duration = Duration::from_mins(10);
+/// The only application that encoders can publish to.
+const APP_NAME: &str = "live";
+
+/// Tencent's `errcode` for each of its "causes of stream interruption" that Stoa has too.
+const STOPPED_BY_CLIENT: u8 = 1;
+const INTERNAL_ERROR: u8 = 5;
+const ENDED_BY_COMMAND: u8 = 10;
+const NETWORK_ERROR: u8 = 12;
+const ERROR_CODES: [(EndReason, u8); 7] = [
+    (EndReason::Stopped, STOPPED_BY_CLIENT),
+    (EndReason::Timeout, NETWORK_ERROR),
+    (EndReason::NodeLost, INTERNAL_ERROR),
+    (EndReason::Disconnected, ENDED_BY_COMMAND),
+    (EndReason::Banned, ENDED_BY_COMMAND),
+    (EndReason::LifetimeOver, ENDED_BY_COMMAND),
+    (EndReason::KeyRemoved, ENDED_BY_COMMAND),
+];
+
+/// A callback before it is signed.
+pub(super) struct Callback {
+    kind: CallbackKind,
+    created_at: LogTime,
+    subject: Subject,
+}
+
+enum Subject {
+    Push(Push),
+    File(File),
+}
+
+/// The `session` of a webhook.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Push {
+    id: String,
+    stream: String,
+    node: u64,
+    address: String,
+    query: String,
+    video: Size,
+    reason: String,
+    duration_ms: u64,
+}
+
+#[derive(Default, Deserialize)]
+struct Size {
+    width: u32,
+    height: u32,
+}
+
+/// The `recording` of a webhook.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct File {
+    pub(super) stream: String,
+    pub(super) began_at: LogTime,
+    lasts_ms: u64,
+    name: String,
+    bytes: u64,
+    location: String,
+}
+
+impl Callback {
+    /// `None`: the template has no callback for this webhook, or its file is of no stream.
+    pub(super) fn of(template: &Template, webhook: &Webhook) -> Option<Self> {
+        let is_its_kind = |kind: &CallbackKind| kind.webhook().event() == webhook.payload.event;
+        let kind = template.kinds.iter().copied().find(is_its_kind)?;
+        let subject = match kind {
+            CallbackKind::Push | CallbackKind::End => {
+                Subject::Push(field(webhook, stream_sessions::WEBHOOK_FIELD)?)
+            }
+            CallbackKind::Recording | CallbackKind::Screenshot => {
+                Subject::File(field(webhook, "recording")?)
+            }
+        };
+        Some(Self { kind, created_at: webhook.created_at, subject })
+    }
+
+    /// The file that it announces.
+    pub(super) const fn file(&self) -> Option<&File> {
+        match &self.subject {
+            Subject::File(file) => Some(file),
+            Subject::Push(_) => None,
+        }
+    }
+
+    /// The body. `session` is that of its [`file`](Self::file), whose webhook lacks some fields.
+    pub(super) fn signed(
+        &self,
+        template: &Template,
+        session: Option<&Session>,
+        now: LogTime,
+    ) -> Value {
+        let (stream, own_fields) = match (&self.subject, self.kind) {
+            (Subject::Push(push), CallbackKind::End) => (&push.stream, push.ended(self.created_at)),
+            (Subject::Push(push), _) => (&push.stream, push.started(self.created_at)),
+            (Subject::File(file), CallbackKind::Screenshot) => {
+                (&file.stream, file.screenshot(session))
+            }
+            (Subject::File(file), _) => (&file.stream, file.recording(session)),
+        };
+
+        let expiry = (now + VALID_FOR).as_secs();
+        let common_fields = json!({
+            "event_type": self.kind.event_type(),
+            "appid": template.app_id,
+            "app": template.domain,
+            "appname": APP_NAME,
+            "stream_id": stream,
+            "channel_id": stream,
+            "t": expiry,
+            "sign": hex::encode(Md5::digest(format!("{}{expiry}", template.key))),
+        });
+        merged(common_fields, own_fields)
+    }
+}
+
+impl Push {
+    fn started(&self, at: LogTime) -> Value {
+        json!({
+            "event_time": at.as_secs(),
+            "sequence": self.sequence().to_string(),
+            "node": self.node.to_string(),
+            "user_ip": self.address,
+            "stream_param": self.query,
+            "width": self.video.width,
+            "height": self.video.height,
+            "errcode": 0,
+            "errmsg": "ok",
+        })
+    }
+
+    fn ended(&self, at: LogTime) -> Value {
+        let known = ERROR_CODES.iter().find(|(reason, _)| reason.name() == self.reason);
+        let end = json!({
+            "errcode": known.map_or(0, |(_, code)| *code),
+            "errmsg": self.reason,
+            "push_duration": self.duration_ms.to_string(),
+        });
+        merged(self.started(at), end)
+    }
+
+    /// The session's id as a number, which back ends keep in a signed 64-bit integer.
+    fn sequence(&self) -> u64 {
+        let digits = self.id.rsplit('_').next().unwrap_or_default();
+        u64::from_str_radix(digits, 16).unwrap_or_default() & (u64::MAX >> 1)
+    }
+}
+
+impl File {
+    pub(super) const fn duration(&self) -> Duration {
+        Duration::from_millis(self.lasts_ms)
+    }
+
+    fn recording(&self, session: Option<&Session>) -> Value {
+        let start_s = self.began_at.as_secs();
+        let duration_s = self.lasts_ms.saturating_add(500) / 1_000;
+        json!({
+            "file_id": self.name,
+            "file_format": self.name.rsplit('.').next(),
+            "file_size": self.bytes,
+            "start_time": start_s,
+            "end_time": start_s + duration_s,
+            "duration": duration_s,
+            "video_url": self.location,
+            "stream_param": query(session),
+        })
+    }
+
+    fn screenshot(&self, session: Option<&Session>) -> Value {
+        let video = session.and_then(|session| session.feed.video.as_ref());
+        json!({
+            "create_time": self.began_at.as_secs(),
+            "file_size": self.bytes,
+            "width": video.map_or(0, |video| video.width),
+            "height": video.map_or(0, |video| video.height),
+            "pic_url": format!("/{}", self.name),
+            "pic_full_url": self.location,
+            "stream_param": query(session),
+        })
+    }
+}
+
+fn query(session: Option<&Session>) -> &str {
+    let source = session.and_then(|session| session.feed.source.as_ref());
+    source.map_or("", |source| source.query.as_str())
+}
+
+fn field<T: DeserializeOwned>(webhook: &Webhook, name: &str) -> Option<T> {
+    let (_, json) = webhook.payload.fields.iter().find(|(field, _)| field == name)?;
+    serde_json::from_str(json).ok()
+}
+
+/// The fields of two objects. Those of the second win.
+fn merged(mut first: Value, second: Value) -> Value {
+    if let (Value::Object(fields), Value::Object(further)) = (&mut first, second) {
+        fields.extend(further);
+    }
+    first
+}
