@@ -1,4 +1,4 @@
-"""Tencent Cloud's client, with only its endpoint and scheme changed: `mps_client.py HOST:PORT mps|vod`.
+"""Tencent Cloud's client, with only its endpoint and scheme changed: `mps_client.py HOST:PORT live|mps|vod`.
 
 Reads a line of JSON for each call, `{"action", "request", "key", "secret", "profile"}`, and prints one: `{"answer"}` or
 `{"error": {"code", "message"}}`. A field that the client does not know is an error, and so is a value of another type
@@ -17,7 +17,7 @@ from tencentcloud.common.exception.tencent_cloud_sdk_exception import TencentClo
 from tencentcloud.common.profile.client_profile import ClientProfile
 from tencentcloud.common.profile.http_profile import HttpProfile
 
-VERSIONS = {"mps": "v20190612", "vod": "v20180717"}
+VERSIONS = {"live": "v20180801", "mps": "v20190612", "vod": "v20180717"}
 TYPES = {"str": (str,), "int": (int,), "float": (int, float), "bool": (bool,)}
 
 

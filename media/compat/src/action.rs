@@ -9,7 +9,7 @@ use platform_auth::KeyGrant;
 use serde_json::Value;
 
 use crate::{
-    Buckets, Failure,
+    Buckets, Failure, css,
     mapping::{
         id::TaskType,
         listing, live, notification, requests, schedules,
@@ -67,7 +67,8 @@ pub(crate) struct TaskFilter {
 /// The action is not supported, or its body is wrong.
 pub fn check(buckets: &dyn Buckets, name: &str, body: &[u8]) -> Result<(), Failure> {
     let of_vod = |failure| vod::Action::read(buckets, name, body).map(drop).or(Err(failure));
-    Action::read(buckets, name, body).map(drop).or_else(of_vod)
+    let of_css = |failure| css::Action::read(buckets, name, body).map(drop).or(Err(failure));
+    Action::read(buckets, name, body).map(drop).or_else(of_vod).or_else(of_css)
 }
 
 impl Action {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use axum::{
     Router,
     extract::{FromRef, FromRequest as _, Request, State},
-    http::{HeaderMap, Method},
+    http::{HeaderMap, Method, uri::Authority},
     response::Response,
     routing::any,
 };
@@ -26,6 +26,7 @@ use serde_json::{Value, json};
 use crate::{
     Authorization, Buckets, Failure,
     action::Action,
+    css::{self, Css},
     mapping::notification,
     signature::header,
     table::set,
@@ -43,6 +44,7 @@ pub struct Compat {
     live_tasks: LiveTasks,
     pages: Pages,
     vod: Vod,
+    css: Css,
 }
 
 impl Compat {
@@ -55,6 +57,7 @@ impl Compat {
         live_tasks: &LiveTasks,
         pages: &Pages,
         vod: Vod,
+        css: Css,
     ) -> Self {
         let (buckets, log) = (sources.clone(), context.log.clone());
         tasks.set_mps_writer(Arc::new(move |event: &CallbackEvent, key: Option<&str>| {
@@ -67,6 +70,7 @@ impl Compat {
             live_tasks: live_tasks.clone(),
             pages: pages.clone(),
             vod,
+            css,
         }
     }
 
@@ -103,9 +107,16 @@ impl Compat {
             let permitted = self.context.keys.require_grant(authorization.key, grant);
             permitted.map_err(|error| Failure::new("AuthFailure.UnauthorizedOperation", error))
         };
+        let version = header(&headers, "x-tc-version");
+        if version == Some(css::VERSION) {
+            require(KeyGrant::RoomRecord)?;
+            let action = css::Action::read(&self.sources, name, &body)?;
+            return self.css.carry_out(&host_name(&headers), action).await;
+        }
+
         // Reading an action already tells which buckets exist.
         require(KeyGrant::LibraryRead)?;
-        match header(&headers, "x-tc-version") {
+        match version {
             Some(VERSION) => {
                 let action = Action::read(&self.sources, name, &body)?;
                 require(action.grant())?;
@@ -117,7 +128,11 @@ impl Compat {
                 self.vod.carry_out(scope, &origin(&headers), action).await
             }
             _ => {
-                let cause = format!("X-TC-Version must be {VERSION}, or {} for VOD", vod::VERSION);
+                let cause = format!(
+                    "X-TC-Version must be {VERSION}, {} for VOD, or {} for live streams",
+                    vod::VERSION,
+                    css::VERSION
+                );
                 Err(Failure::new("NoSuchVersion", cause))
             }
         }
@@ -188,6 +203,12 @@ async fn serve(State(compat): State<Compat>, request: Request) -> Response {
     });
     set(&mut answer, "RequestId", request_id);
     media_api::json(&json!({"Response": answer}))
+}
+
+/// The host that a request went to, without its port.
+fn host_name(headers: &HeaderMap) -> String {
+    let authority = header(headers, "host").and_then(|host| host.parse::<Authority>().ok());
+    authority.map(|authority| authority.host().to_owned()).unwrap_or_default()
 }
 
 /// The scheme, host and prefix that a request went to. Its signature covers the host.

@@ -1,0 +1,124 @@
+//! Carries out the actions.
+
+use live_service::control::{StreamControl, Target};
+use media_api::MediaContext;
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use serde_json::{Value, json};
+use state_machine::{
+    stream_bans,
+    stream_sessions::{open_sessions, session},
+    stream_viewers,
+};
+
+use super::{
+    Action,
+    online::{OnlineQuery, is_online},
+    playback::PlaybackQuery,
+};
+use crate::Failure;
+
+/// The services behind the actions of the live streaming API. Cheap to clone.
+#[derive(Clone)]
+pub struct Css {
+    context: MediaContext,
+    control: StreamControl,
+}
+
+impl Css {
+    /// The service of a node that disconnects and bans through `control`.
+    #[must_use]
+    pub fn new(context: &MediaContext, control: StreamControl) -> Self {
+        Self { context: context.clone(), control }
+    }
+
+    /// `host` is the name that the request went to.
+    pub(crate) async fn carry_out(&self, host: &str, action: Action) -> Result<Value, Failure> {
+        // The log has no sessions yet, so that every stream would seem inactive.
+        if self.context.log.level() < Level::STORE {
+            let cause = "the live streaming API needs feature level 4; finish the upgrade";
+            return Err(Failure::new("ResourceUnavailable", cause));
+        }
+
+        match action {
+            Action::ListOnline(query) => self.list_online(&query, host).await,
+            Action::DescribeState(stream) => {
+                let state = self.read(move |rows| stream_state(rows, stream)).await?;
+                Ok(json!({"StreamState": state}))
+            }
+            Action::DescribePlayback(query) => self.describe_playback(&query).await,
+            Action::Disconnect(stream) => {
+                let outcome = self.control.disconnect_publisher(&stream).await;
+                done_or_needless(outcome, ErrorCode::StreamNotFound)
+            }
+            Action::Ban { stream, until, reason } => self.ban(stream, until, reason).await,
+            Action::LiftBan(stream) => {
+                let outcome = self.control.lift(Target::stream(stream)).await.map(drop);
+                done_or_needless(outcome, ErrorCode::NotFound)
+            }
+        }
+    }
+
+    async fn list_online(&self, query: &OnlineQuery, host: &str) -> Result<Value, Failure> {
+        let stream = query.stream.clone();
+        let sessions = self.read(move |rows| match stream {
+            Some(stream) => Vec::from_iter(session(rows, stream.as_str())),
+            None => open_sessions(rows),
+        });
+        Ok(query.answer(sessions.await?, host))
+    }
+
+    async fn describe_playback(&self, query: &PlaybackQuery) -> Result<Value, Failure> {
+        let time = query.time(self.context.log.now())?;
+        let stream = query.stream().to_owned();
+        let asked = time.clone();
+        let history = self.read(move |rows| stream_viewers::history(rows, &stream, &asked)).await?;
+        Ok(query.answer(&time, &history))
+    }
+
+    async fn ban(
+        &self,
+        stream: StreamName,
+        until: Option<LogTime>,
+        reason: String,
+    ) -> Result<Value, Failure> {
+        if until.is_some_and(|until| until <= self.context.log.now()) {
+            return Err(Failure::invalid("the time has passed").within("ResumeTime"));
+        }
+        self.control.ban(Target::stream(stream), until, reason).await?;
+        Ok(json!({}))
+    }
+
+    /// Reads all that any node has acknowledged, and so all that a callback has told of.
+    async fn read<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&dyn View) -> T + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.context.log.linearizable().await?;
+        self.context.log.read(look).await
+    }
+}
+
+fn stream_state(rows: &dyn View, stream: StreamName) -> &'static str {
+    let is_active = session(rows, stream.as_str()).is_some_and(|session| is_online(&session));
+    if stream_bans::find(rows, &Target::stream(stream)).is_some() {
+        "forbid"
+    } else if is_active {
+        "active"
+    } else {
+        "inactive"
+    }
+}
+
+/// In this API, an action that finds nothing to do succeeds.
+fn done_or_needless(outcome: Result<(), NodeError>, absent: ErrorCode) -> Result<Value, Failure> {
+    match outcome {
+        Err(error) if error.code != absent => Err(error.into()),
+        Ok(()) | Err(_) => Ok(json!({})),
+    }
+}
