@@ -55,6 +55,7 @@ impl Config {
         rooms_webhooks::Config {
             urls: self.webhook.urls.clone(),
             api_key: self.webhook.api_key.clone(),
+            tencent: self.webhook.tencent.clone(),
         }
     }
 

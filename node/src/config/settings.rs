@@ -294,6 +294,9 @@ pub(crate) struct Webhook {
     pub(crate) urls: Vec<String>,
     /// The name of the API key whose secret signs the events. It is required if there are URLs.
     pub(crate) api_key: String,
+    /// The receivers of [callbacks in Tencent Cloud's
+    /// format](../streaming/tencent-live.md#callbacks). They count towards the 64 URLs.
+    pub(crate) tencent: Vec<rooms_webhooks::TencentReceiver>,
 }
 
 /// Access rules for publishing or playing.

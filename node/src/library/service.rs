@@ -9,9 +9,9 @@ use axum::{
     response::Response,
 };
 use futures_util::future::BoxFuture;
-use live_service::LiveService;
+use live_service::{LiveService, control::StreamControl};
 use media_api::{Endpoints, MediaContext};
-use media_compat::{Compat, Vod};
+use media_compat::{Compat, Css, Vod};
 use media_ingest::{Ingest, mirror::Mirror};
 use media_library::{Library, blobs::Blobs};
 use media_live::{LiveTasks, recorded_assets::RecordedAssets};
@@ -153,7 +153,8 @@ impl MediaService {
             playback: playback.clone(),
             tasks: tasks.clone(),
         };
-        let compat = Compat::start(&context, &sources, &tasks, &live_tasks, &pages, vod);
+        let css = Css::new(&context, StreamControl::new(&context.log, &live.registry()));
+        let compat = Compat::start(&context, &sources, &tasks, &live_tasks, &pages, vod, css);
         Ok(Self {
             context,
             library,
