@@ -1,7 +1,10 @@
 //! The services around chat: push, callbacks, files and SMS.
 
+use std::sync::Arc;
+
 use anyhow::Context as _;
 use im_server::{Chat, ServiceContext};
+use live_origin::registry::BackEnd;
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable};
 use platform_http::rest::Endpoints;
@@ -61,6 +64,10 @@ impl ChatServices {
     pub(crate) fn endpoints(&self) -> Endpoints<()> {
         let others = [self.push.endpoints(), self.files.endpoints(), self.sms.endpoints()];
         others.into_iter().fold(self.callbacks.endpoints(), Endpoints::merge)
+    }
+
+    pub(crate) fn stream_back_end(&self) -> Arc<dyn BackEnd> {
+        self.callbacks.stream_back_end()
     }
 
     pub(crate) fn reload(&self, config: &Config) {

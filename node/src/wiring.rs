@@ -76,6 +76,9 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
+    live.registry().set_back_end(services.stream_back_end());
+    let control = live_service::control::endpoints(gateway.state(), &live.registry());
+    let gateway = gateway.with_endpoints(control);
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
     let gateway = gateway.with_files(live.files()).with_mesh(cluster.mesh());
     let library =

@@ -6,11 +6,13 @@
 //! Codemap: `service` start and stop; `settings`; `egress` rooms sent out as streams; `ingress`
 //! streams published into rooms; `pull` streams of other servers; `forwarding` streams pushed to
 //! them; `recording` recordings on request and joins; `remote_streams` streams of other nodes;
-//! `whep` WebRTC viewers and publishers; `streams` the gateway's view; `faults` webhooks for lost
-//! media. Below them: `live_to_rtp`; `reporter` ordered reports to the log; `saved_jobs` jobs that
-//! a file holds at level 0; `request` checks of HTTP requests; `mint` randomness.
+//! `whep` WebRTC viewers and publishers; `control` disconnecting and bans; `streams` the gateway's
+//! view; `faults` webhooks for lost media. Below them: `live_to_rtp`; `reporter` ordered reports to
+//! the log; `saved_jobs` jobs that a file holds at level 0; `request` checks of HTTP requests;
+//! `mint` randomness.
 
 mod buckets;
+pub mod control;
 mod egress;
 mod faults;
 mod forwarding;

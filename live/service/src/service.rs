@@ -25,6 +25,7 @@ use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 use crate::{
     Settings,
     buckets::Buckets,
+    control,
     egress::{self, EgressContext, EgressService, TargetGuard},
     faults, forwarding, ingress,
     live_to_rtp::Transcoders,
@@ -113,6 +114,7 @@ impl LiveService {
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
         let (registry, hls) = start_streams(settings.streams, settings.hls, &mesh, &webhooks);
+        control::start(&log, &registry).await;
 
         let reports = Reporter::start(&log);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };

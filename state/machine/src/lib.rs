@@ -40,6 +40,7 @@ pub mod recordings;
 pub mod rooms;
 pub mod sms;
 mod snapshot;
+pub mod stream_bans;
 pub mod stream_sessions;
 pub mod stream_viewers;
 mod table;
@@ -87,4 +88,5 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<data_blobs::DataBlobs>(),
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
+    Registration::of::<stream_bans::StreamBans>(),
 ];

@@ -187,9 +187,9 @@ impl StreamRegistry {
     pub fn new(mut config: Config) -> Self {
         let remote = RwLock::new(RemoteStreams::new(config.copies_max));
         let shared = RegistryInner {
+            admission: Admission::new(&config.access),
             access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
             config,
-            admission: Admission::new(),
             clock: Clock::start(),
             streams: RwLock::default(),
             viewers: AtomicUsize::new(0),
@@ -307,7 +307,7 @@ impl StreamRegistry {
         }
         self.notify_change();
         let (registry, is_coded) = (self.clone(), AtomicBool::new(false));
-        Publisher { registry, stream, ticket, ended: false, is_coded, _place: place }
+        Publisher { registry, stream, ticket, ended: false, ends_at: None, is_coded, _place: place }
     }
 
     /// Begins to watch a stream for a viewer that the caller has already authorised.
