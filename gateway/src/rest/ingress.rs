@@ -90,15 +90,13 @@ impl AuthorizedRequest {
 
     /// A room's administrator may use only streams it may play, so the request carries the stream's
     /// signature.
-    fn check_input(&self, api: &GatewayState, input: &Input) -> Result<(), Error> {
+    async fn check_input(&self, api: &GatewayState, input: &Input) -> Result<(), Error> {
         let (Input::Stream { name }, Some(_)) = (input, &self.caller.grant.room) else {
             return Ok(());
         };
-        let origin = api.config.live.origin.as_ref();
-        if origin.is_some_and(|origin| origin.admits(name, &StreamClient::of(&self.parts))) {
-            return Ok(());
-        }
-        Err(ErrorCode::StreamDenied.into())
+        let origin = api.config.live.origin.as_ref().ok_or(ErrorCode::StreamDenied)?;
+        let admitted = origin.admit_viewer(name, &StreamClient::of(&self.parts)).await?;
+        if admitted == *name { Ok(()) } else { Err(ErrorCode::StreamDenied.into()) }
     }
 
     fn response(&self, api: &GatewayState, ingress: &Ingress) -> pb::Ingress {
@@ -127,7 +125,7 @@ async fn create(
     };
     let guest = changed(guest, &asked.given);
     let input = input(&asked.given)?;
-    asked.check_input(&api, &input)?;
+    asked.check_input(&api, &input).await?;
     let ingress = api.create_ingress(&asked.caller, id, input, guest).await?;
     if ingress.guest.room != asked.room {
         return Err(Error::KeyReused);

@@ -1,7 +1,7 @@
 //! WHIP and WHEP endpoints of live streams.
 //!
-//! Publishers and viewers are not room participants. The stream's URL signature authorizes them, as
-//! for its other protocols; after that the secret resource id is enough.
+//! Publishers and viewers are not room participants. They are admitted as by the stream's other
+//! protocols; after that the secret resource id is enough.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -119,7 +119,7 @@ impl WhipState {
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
         let messages = match direction {
-            MediaDirection::Whep => origin.watch(&stream).map_err(not_yet)?,
+            MediaDirection::Whep => origin.watch(&stream, &who).await.map_err(not_yet)?,
             MediaDirection::Whip => origin.publish(&stream, &who).await?,
         };
         let answer = ask(shared, &messages, offer.clone()).await?;

@@ -9,7 +9,7 @@ use axum::{
     extract::ConnectInfo,
     http::{HeaderMap, header, request::Parts},
 };
-use live_core::url_signing::{AccessRequest, Action};
+use live_core::url_signing::{AccessRequest, Action, Protocol};
 
 use crate::StreamRegistry;
 
@@ -39,9 +39,14 @@ impl StreamRequest {
     }
 
     /// The input of the access check.
-    pub(crate) fn access_request<'a>(&'a self, stream: &'a str) -> AccessRequest<'a> {
+    pub(crate) fn access_request<'a>(
+        &'a self,
+        protocol: Protocol,
+        stream: &'a str,
+    ) -> AccessRequest<'a> {
         AccessRequest {
             action: Action::Play,
+            protocol,
             stream,
             query: self.parts.uri.query().unwrap_or(""),
             referer: text(&self.parts.headers, &header::REFERER),

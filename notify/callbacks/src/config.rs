@@ -32,13 +32,14 @@ struct BeforeSection {
     /// The HTTP or HTTPS URL, which is required. Redirects are not followed.
     url: HiddenUrl,
     /// The kinds of request that it is asked about, out of `message`, `edit`, `live_message`,
-    /// `group`, `friend`, `account`, `file` and `caption`. At least one is required, and each kind
-    /// has one address at most.
+    /// `group`, `friend`, `account`, `file`, `caption`, `publish` and `play`. At least one is
+    /// required, and each kind has one address at most.
     kinds: Vec<String>,
     /// How long the node waits for the answer, from 100 to 5000 milliseconds.
     timeout_ms: u32,
     /// What happens without an answer: `open` lets the request pass, and `closed` refuses it with
-    /// `CallbackUnavailable` and a time to retry.
+    /// `CallbackUnavailable` and a time to retry. Empty means `closed` if `kinds` has `publish`,
+    /// and `open` otherwise.
     on_failure: String,
 }
 
@@ -49,7 +50,7 @@ impl Default for BeforeSection {
             url: HiddenUrl::default(),
             kinds: Vec::new(),
             timeout_ms: 500,
-            on_failure: OnFailure::Open.name().to_owned(),
+            on_failure: String::new(),
         }
     }
 }
@@ -188,6 +189,11 @@ impl BeforeSection {
             return Err(ConfigError::new("kinds", format!("is empty; known are {known}")));
         }
         let policies = [OnFailure::Open, OnFailure::Closed];
+        let on_failure = match self.on_failure.as_str() {
+            "" if kinds.contains(&RequestKind::Publish) => OnFailure::Closed,
+            "" => OnFailure::Open,
+            name => named("on_failure", name, &policies, OnFailure::name)?,
+        };
         Ok(BeforeAddress {
             name: checked_name(&self.name)?,
             url: self.url.parse()?,
@@ -195,7 +201,7 @@ impl BeforeSection {
             timeout: Duration::from_millis(
                 within("timeout_ms", self.timeout_ms, 100..=5_000)?.into(),
             ),
-            on_failure: named("on_failure", &self.on_failure, &policies, OnFailure::name)?,
+            on_failure,
         })
     }
 }
@@ -314,6 +320,17 @@ mod tests {
             kinds.contains(&EventKind::MessageSent) && !kinds.contains(&EventKind::MessagesRead)
         );
         assert!(!format!("{config:?}").contains("secret"));
+    }
+
+    #[test]
+    fn only_an_address_that_admits_publishers_fails_closed_by_default() {
+        let policy = |kinds: &[&str]| {
+            let config = read(json!({ "before": [{ "url": URL, "kinds": kinds }] }));
+            config.addresses().unwrap().before[0].on_failure
+        };
+
+        assert_eq!(policy(&["play", "publish"]), OnFailure::Closed);
+        assert_eq!(policy(&["play", "message"]), OnFailure::Open);
     }
 
     #[test]

@@ -16,6 +16,7 @@ mod wire;
 use std::sync::Arc;
 
 use im_server::ServiceContext;
+use live_origin::registry::BackEnd;
 use mesh::Channel;
 use platform_http::rest::Endpoints;
 use tokio::task::JoinHandle;
@@ -57,6 +58,12 @@ impl Callbacks {
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         api::endpoints(self.clone())
+    }
+
+    /// What decides about the publishers and viewers of live streams.
+    #[must_use]
+    pub fn stream_back_end(&self) -> Arc<dyn BackEnd> {
+        self.service.clone()
     }
 
     /// Applies a checked configuration.

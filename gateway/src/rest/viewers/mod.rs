@@ -23,7 +23,6 @@ use platform_http::{
 };
 use proto::{
     egress::{Egress, EgressState},
-    error::ErrorCode,
     id::{RoomName, StreamName},
     room::model::NAME_BYTES_MAX,
 };
@@ -117,7 +116,7 @@ async fn chat_token(
     let referer = parts.headers.get(header::REFERER).and_then(|value| value.to_str().ok());
     let query = parts.uri.query().unwrap_or_default();
     let watcher = StreamClient { query, referer, address };
-    let egress = watched(&api, &StreamName::from(stream), &watcher)?;
+    let egress = watched(&api, &StreamName::from(stream), &watcher).await?;
     let before = api.authenticator.credentials(&parts.headers, None).verify().ok();
     let now_s = api.clock.now().as_secs();
     let fresh = format!("viewer-{:016x}", rand::random::<u64>());
@@ -131,16 +130,14 @@ async fn chat_token(
 }
 
 /// The egress behind a stream, if the client may play it.
-fn watched(
+async fn watched(
     api: &GatewayState,
     stream: &StreamName,
     watcher: &StreamClient<'_>,
 ) -> Result<Egress, Error> {
     let origin = api.config.live.origin.as_ref().ok_or(Error::NotFound)?;
-    if !origin.admits(stream, watcher) {
-        return Err(ErrorCode::StreamDenied.into());
-    }
-    let is_meant = |egress: &&Egress| egress.runs() && egress.stream == *stream;
+    let stream = origin.admit_viewer(stream, watcher).await?;
+    let is_meant = |egress: &&Egress| egress.runs() && egress.stream == stream;
     api.log.state().egresses.egresses().find(is_meant).cloned().ok_or(Error::NotFound)
 }
 

@@ -52,7 +52,11 @@ impl Origin for FakeOrigin {
         vec![Stream { name, live: true, viewers: 17, node, pull: None, faults }]
     }
 
-    fn watch(&self, _: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
+    fn watch<'a>(
+        &'a self,
+        _: &'a StreamName,
+        _: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
         unreachable!("nobody watches over WebRTC here")
     }
 

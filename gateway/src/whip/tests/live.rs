@@ -44,14 +44,19 @@ impl Origin for Show {
         Vec::new()
     }
 
-    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
-        if stream.as_str() != "show" {
-            let code = ErrorCode::StreamEnded;
-            return Err(NodeError { code, message: code.text().to_owned(), retry: Retry::Never });
-        }
-        let (messages, inbox) = mpsc::channel(8);
-        self.0.try_send(inbox).unwrap();
-        Ok(messages)
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        _: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
+        Box::pin(async move {
+            if stream.as_str() != "show" {
+                return Err(ErrorCode::StreamEnded.into());
+            }
+            let (messages, inbox) = mpsc::channel(8);
+            self.0.try_send(inbox).unwrap();
+            Ok(messages)
+        })
     }
 
     fn publish<'a>(
@@ -68,7 +73,7 @@ impl Origin for Show {
                     retry: Retry::Never,
                 });
             }
-            self.watch(stream)
+            self.watch(stream, who).await
         })
     }
 }

@@ -27,11 +27,15 @@ pub enum Kind {
     Caption,
     /// A message to a live chat.
     LiveMessage,
+    /// The publisher of a live stream.
+    Publish,
+    /// A viewer of a live stream.
+    Play,
 }
 
 impl Kind {
     /// Every kind.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 10] = [
         Self::Message,
         Self::Edit,
         Self::Group,
@@ -40,6 +44,8 @@ impl Kind {
         Self::File,
         Self::Caption,
         Self::LiveMessage,
+        Self::Publish,
+        Self::Play,
     ];
 
     /// Its name in the configuration.
@@ -54,6 +60,8 @@ impl Kind {
             Self::File => "file",
             Self::Caption => "caption",
             Self::LiveMessage => "live_message",
+            Self::Publish => "publish",
+            Self::Play => "play",
         }
     }
 

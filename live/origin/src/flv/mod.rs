@@ -17,6 +17,7 @@ use live_core::{
     flv,
     gop_cache::{Chunk, PlayerAudio},
     media::Unit,
+    url_signing::Protocol,
 };
 use tokio::time::timeout;
 
@@ -31,7 +32,7 @@ pub(crate) async fn play(
     stream: &str,
     mut asked: StreamRequest,
 ) -> Response {
-    let viewer = match registry.watch(&asked.access_request(stream)) {
+    let viewer = match registry.watch(&asked.access_request(Protocol::Flv, stream)).await {
         Ok(viewer) => viewer,
         Err(refused) => return Error::from(refused).into_response(),
     };

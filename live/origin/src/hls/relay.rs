@@ -27,7 +27,7 @@ use tokio::time::sleep;
 use super::{
     Hls, PATH_PREFIX,
     relay_cache::RelayCache,
-    serve::{self, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, PlaylistWaitPermit},
+    serve::{self, Admitted, CACHE_ASKED, CACHE_FILE, CACHE_LATEST, PlaylistWaitPermit},
 };
 use crate::{
     Error,
@@ -106,7 +106,7 @@ impl Hls {
 
     /// Answers another node's request for a path and query. `None`: this is not the origin.
     pub async fn answer_node(&self, target: &str) -> Option<RelayedFile> {
-        let request = Request::get(target).extension(FromNode).body(()).ok()?;
+        let request = Request::get(target).extension(FromNode).extension(Admitted).body(()).ok()?;
         let uri = request.uri().clone();
         let path = uri.path().strip_prefix(PATH_PREFIX)?;
         let (stream, rest) = path.split_once('/').or_else(|| path.rsplit_once('.'))?;
@@ -125,7 +125,20 @@ impl Hls {
         Some(RelayedFile { status: response.status().as_u16(), body: response.into_body() })
     }
 
-    /// Answers a viewer with a file of another node's text track. `None`: it is made here.
+    /// Admits the viewer of a text track. Returns the stream that it gets, and a request that
+    /// [`Self::answer`] does not check again.
+    ///
+    /// # Errors
+    /// Access is denied.
+    pub async fn admit(&self, stream: &str, request: Parts) -> Result<(String, Parts), Error> {
+        let mut asked = StreamRequest::of(request);
+        let stream = serve::admit(self, stream, &asked).await?.into_owned();
+        asked.parts.extensions.insert(Admitted);
+        Ok((stream, asked.parts))
+    }
+
+    /// Answers a viewer whom [`Self::admit`] has let in with a file of another node's text track.
+    /// `None`: it is made here.
     pub async fn relay_captions(
         &self,
         stream: &str,
@@ -136,8 +149,8 @@ impl Hls {
         self.relay(stream, &[CAPTIONS, file], &asked).await.map(serve::with_cors)
     }
 
-    /// Answers a viewer from the stream's origin node. `None`: this node segments the stream,
-    /// because it is the origin or because that is too old to relay.
+    /// Answers an admitted viewer from the stream's origin node. `None`: this node segments the
+    /// stream, because it is the origin or because that is too old to relay.
     pub(super) async fn relay(
         &self,
         stream: &str,
@@ -146,17 +159,16 @@ impl Hls {
     ) -> Option<Result<FileResponse, Error>> {
         self.shared.registry.remote_origin(stream).filter(|_| !is_from_node(asked))?;
         // Boxed, so that requests at the origin do not carry its state.
-        Box::pin(self.admit_and_relay(stream, path, asked)).await.transpose()
+        Box::pin(self.relay_from_origin(stream, path, asked)).await.transpose()
     }
 
-    async fn admit_and_relay(
+    async fn relay_from_origin(
         &self,
         stream: &str,
         path: &[&str],
         asked: &StreamRequest,
     ) -> Result<Option<FileResponse>, Error> {
         let registry = &self.shared.registry;
-        registry.check(&asked.access_request(stream))?;
         let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
         if !path.iter().all(|name| is_name(name)) {
             return Err(Error::not_found());
@@ -173,6 +185,7 @@ impl Hls {
 
         let (media_type, cache_control, body, file) = if let Some(name) = request.file() {
             metrics::counter!("stoa_hls_files_total").increment(1);
+            registry.record_hls_bytes(stream, relayed.body.len());
             let is_text = name.ends_with(".vtt");
             let media_type = if is_text { "text/vtt; charset=utf-8" } else { "video/mp4" };
             let file = cache.hot_segments.file(&path.join("/"), &relayed.body);

@@ -1,6 +1,7 @@
 //! HLS request handlers for playlists, segments and parts.
 
 use std::{
+    borrow::Cow,
     fs::File,
     sync::{Arc, atomic::Ordering},
     time::Duration,
@@ -8,7 +9,10 @@ use std::{
 
 use axum::http::{HeaderValue, Response, StatusCode, header};
 use bytes::Bytes;
-use live_core::hls::{Availability, File as Kept, LiveEdge, Query, QueryError};
+use live_core::{
+    hls::{Availability, File as Kept, LiveEdge, Query, QueryError},
+    url_signing::Protocol,
+};
 use platform_http::files::FileResponse;
 use proto::error::ErrorCode;
 use tokio::time::timeout;
@@ -60,18 +64,29 @@ pub(super) async fn answer(hls: &Hls, asked: StreamRequest) -> Option<FileRespon
 /// `/live/{stream}.m3u8`.
 pub(crate) async fn main_playlist(
     hls: &Hls,
-    stream: &str,
+    requested: &str,
     asked: &StreamRequest,
 ) -> Result<FileResponse, Error> {
+    let stream = &*admit(hls, requested, asked).await?;
     if let Some(relayed) = hls.relay(stream, &[], asked).await {
-        return relayed;
+        return relayed.map(|playlist| with_folder(playlist, stream, requested));
     }
-    let (making, query) = admit(hls, stream, asked)?;
+    let (making, query) = open(hls, stream, asked)?;
     count_viewer(hls, stream, asked);
     wait(hls, &making, |edge| edge.availability(None), FIRST_WITHIN).await?;
-    let text = making.main_playlist(stream, &query.propagated);
+    let text = making.main_playlist(requested, &query.propagated);
     let text = text.ok_or_else(|| nothing(&making))?;
     Ok(playlist_of(Bytes::from(text), caching(&hls.shared.registry, CACHE_LATEST)))
+}
+
+/// A relayed main playlist that names the folder that the viewer asked for, as its signature does.
+fn with_folder(mut playlist: FileResponse, stream: &str, requested: &str) -> FileResponse {
+    if stream != requested {
+        let text = String::from_utf8_lossy(playlist.response.body());
+        let text = text.replace(&format!("\n{stream}/"), &format!("\n{requested}/"));
+        *playlist.response.body_mut() = text.into();
+    }
+    playlist
 }
 
 /// `/live/{stream}/{file}`: `all.m3u8`, `index.m3u8` or what that names.
@@ -81,17 +96,20 @@ pub(crate) async fn file(
     name: &str,
     asked: &StreamRequest,
 ) -> Result<FileResponse, Error> {
+    let stream = &*admit(hls, stream, asked).await?;
     if let Some(relayed) = hls.relay(stream, &[name], asked).await {
         return relayed;
     }
-    let (making, query) = admit(hls, stream, asked)?;
+    let (making, query) = open(hls, stream, asked)?;
     if name.ends_with(".m3u8") {
         count_viewer(hls, stream, asked);
     }
     match name {
         "all.m3u8" => renditions_playlist(hls, stream, &making, &query).await,
         "index.m3u8" => playlist(hls, &making, &query).await,
-        _ => media_file(hls, &making, name).await,
+        _ => media_file(hls, &making, name)
+            .await
+            .inspect(|file| count_bytes(hls, stream, asked, file)),
     }
 }
 
@@ -103,15 +121,17 @@ pub(crate) async fn rendition_file(
     name: &str,
     asked: &StreamRequest,
 ) -> Result<FileResponse, Error> {
+    let stream = &*admit(hls, stream, asked).await?;
     if let Some(relayed) = hls.relay(stream, &[rendition, name], asked).await {
         return relayed;
     }
-    let (_, query) = admit(hls, stream, asked)?;
+    let (_, query) = open(hls, stream, asked)?;
     let renditions = hls.renditions().filter(|_| is_rendition(rendition));
     let renditions = renditions.ok_or_else(Error::not_found)?;
     let making = renditions.watch(&stream.into(), rendition).await?.0;
     if name != "index.m3u8" {
-        return media_file(hls, &making, name).await;
+        let found = media_file(hls, &making, name).await;
+        return found.inspect(|file| count_bytes(hls, stream, asked, file));
     }
     count_viewer(hls, stream, asked);
     playlist(hls, &making, &query).await
@@ -172,15 +192,28 @@ async fn playlist(
     Ok(playlist_of(text, caching(&hls.shared.registry, cache)))
 }
 
-/// Checks a viewer's access, by the same rules as every other endpoint.
-fn admit(
+/// Marks a request whose viewer is admitted to the stream in its path.
+#[derive(Clone, Copy)]
+pub(super) struct Admitted;
+
+/// Admits a viewer, by the same rules as every other endpoint. Returns the stream that it gets.
+pub(super) async fn admit<'a>(
+    hls: &Hls,
+    stream: &'a str,
+    asked: &'a StreamRequest,
+) -> Result<Cow<'a, str>, StreamError> {
+    if asked.parts.extensions.get::<Admitted>().is_some() {
+        return Ok(Cow::Borrowed(stream));
+    }
+    hls.shared.registry.admit_request(&asked.access_request(Protocol::Hls, stream)).await
+}
+
+/// The stream's segmenter, and the query of an admitted request.
+fn open(
     hls: &Hls,
     stream: &str,
     asked: &StreamRequest,
 ) -> Result<(Arc<StreamSegmenter>, Query), Error> {
-    if !is_from_node(asked) {
-        hls.shared.registry.check(&asked.access_request(stream))?;
-    }
     let query = Query::parse(asked.parts.uri.query().unwrap_or(""))?;
     let making = hls.segmenter_for(&stream.into())?;
     making.touch(hls.shared.clock.now());
@@ -190,6 +223,12 @@ fn admit(
 fn count_viewer(hls: &Hls, stream: &str, asked: &StreamRequest) {
     if !is_from_node(asked) {
         hls.shared.registry.record_hls_viewer(&stream.into(), asked.viewer_hash());
+    }
+}
+
+fn count_bytes(hls: &Hls, stream: &str, asked: &StreamRequest, file: &FileResponse) {
+    if !is_from_node(asked) {
+        hls.shared.registry.record_hls_bytes(stream, file.response.body().len());
     }
 }
 

@@ -15,6 +15,7 @@ use axum::{
 use futures_util::StreamExt as _;
 use live_core::{
     record::{PARTIAL_SUFFIX, PlaylistFile, VodSegmentIndex, playlist, started},
+    url_signing::Protocol,
     utc::Utc,
 };
 
@@ -58,7 +59,8 @@ async fn index(
 ) -> Response {
     let answer = async {
         let asked = StreamRequest::of(request.into_parts().0);
-        recordings.shared.registry.check(&asked.access_request(&stream))?;
+        let request = asked.access_request(Protocol::Hls, &stream);
+        let stream = recordings.shared.registry.admit_request(&request).await?;
         let span = TimeRange::parse(asked.parts.uri.query().unwrap_or_default());
         let found = recordings.playlist_of(&stream, &span).await;
         let text = found.map_err(|error| super::http::failed(&error))?;
@@ -77,13 +79,18 @@ async fn file(
 ) -> Response {
     let answer = async {
         let asked = StreamRequest::of(request.into_parts().0);
-        recordings.shared.registry.check(&asked.access_request(&stream))?;
+        let request = asked.access_request(Protocol::Hls, &stream);
+        let stream = recordings.shared.registry.admit_request(&request).await?;
         let found = retry_if_moved(|| async {
             let location = recordings.named(&stream, &start).await?;
             download::download(&recordings.shared, &location, &asked.parts.headers).await
         });
-        let found = found.await;
-        found.map_err(|error| super::http::failed(&error))
+        let mut response = found.await.map_err(|error| super::http::failed(&error))?;
+        if !recordings.shared.registry.is_cacheable() {
+            let private = HeaderValue::from_static("private");
+            response.headers_mut().insert(header::CACHE_CONTROL, private);
+        }
+        Ok(response)
     };
     with_cors(answer.await)
 }

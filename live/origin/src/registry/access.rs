@@ -1,11 +1,17 @@
 //! Who may publish and play: signatures, access lists and stream keys.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, atomic::Ordering},
+};
 
-use live_core::url_signing::{self, AccessRequest, Action, StreamAccess};
+use live_core::{
+    failover::{Input, public_name},
+    url_signing::{self, AccessRequest, Action, StreamAccess},
+};
 use proto::id::StreamName;
 
-use super::{Eviction, Publisher, StreamError, StreamRegistry};
+use super::{Eviction, Publisher, PublisherSource, StreamError, StreamRegistry};
 use crate::clock::unix_s;
 
 /// A key's own signature need not last longer than the request it is made for.
@@ -16,7 +22,7 @@ const KEY_LETTERS: usize = 24;
 
 impl StreamRegistry {
     /// Starts publishing for an external client. A key of [`Self::set_keys`] in place of the name
-    /// selects that key's stream.
+    /// selects that key's stream, and the back end may choose another.
     ///
     /// # Errors
     /// Access is denied, another publisher holds the stream, or there are too many streams.
@@ -25,7 +31,8 @@ impl StreamRegistry {
         let address = visit.address.map(tracing::field::display);
         match &published {
             Ok(publisher) => {
-                tracing::info!(stream = %publisher.name(), address, "push started");
+                let stream = public_name(publisher.name().as_str());
+                tracing::info!(%stream, address, "push started");
             }
             Err(refused) => {
                 tracing::info!(stream = shown(visit.stream), address, %refused, "push refused");
@@ -35,11 +42,27 @@ impl StreamRegistry {
     }
 
     async fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, StreamError> {
+        let requested = self.authorized_stream(visit)?;
+        self.check_publisher_ban(&requested)?;
+
+        // The back end sees the stream of a key, and never the key.
+        let question = AccessRequest { stream: requested.as_str(), ..*visit };
+        let grant = Box::pin(self.shared.admission.review(&question)).await?;
+        let name = grant.stream.unwrap_or_else(|| requested.clone());
+        self.check_publisher_ban(&name)?;
+
+        let mut publisher = self.acquire_source(&name, Input::of_query(visit.query)).await?;
+        publisher.ends_at = grant.lifetime.map(|lifetime| self.shared.clock.now() + lifetime);
+        Ok(publisher.with_source(PublisherSource::of(visit)))
+    }
+
+    /// The stream that a publisher's signature or key is good for.
+    fn authorized_stream(&self, visit: &AccessRequest<'_>) -> Result<StreamName, StreamError> {
         let digest = (self.shared.config.key_digest)(visit.stream);
         let keyed = self.shared.keys.read().get(&digest).cloned();
         let Some(name) = keyed else {
             self.check(visit)?;
-            return self.acquire(&visit.stream.into()).await;
+            return Ok(visit.stream.into());
         };
         // The key replaces a signature; the address lists still apply.
         let rules = &self.access().push;
@@ -47,11 +70,17 @@ impl StreamRegistry {
         let query = rules.keys.first().map(|key| url_signing::sign(key, name.as_str(), until_s));
         let query = query.unwrap_or_default();
         self.check(&AccessRequest { stream: name.as_str(), query: &query, ..*visit })?;
-        self.acquire(&name).await
+        Ok(name)
+    }
+
+    fn check_publisher_ban(&self, name: &StreamName) -> Result<(), StreamError> {
+        let count = |_: &StreamError| metrics::counter!("stoa_live_denied_total").increment(1);
+        self.check_ban(name).inspect_err(count)
     }
 
     /// Changes the access rules. Connected publishers and viewers stay.
     pub fn set_access(&self, access: StreamAccess) {
+        self.shared.admission.is_cacheable.store(access.play.is_cacheable(), Ordering::Relaxed);
         *self.shared.access.write() = Arc::new(access);
     }
 
@@ -80,13 +109,14 @@ impl StreamRegistry {
         }
     }
 
-    /// Whether shared caches may serve viewers: not with referrer or address lists, which caches do
-    /// not check.
+    /// Whether shared caches may serve viewers: not with referrer or address lists, or with a back
+    /// end that decides, all of which caches pass by.
     pub(crate) fn is_cacheable(&self) -> bool {
-        self.access().play.is_cacheable()
+        let admission = &self.shared.admission;
+        admission.is_cacheable.load(Ordering::Relaxed) && admission.reviewer(Action::Play).is_none()
     }
 
-    /// The access check, which is the same for every endpoint.
+    /// The check of the access rules, with which every admission begins.
     ///
     /// # Errors
     /// [`StreamError::Denied`].
@@ -99,7 +129,8 @@ impl StreamRegistry {
     }
 
     /// Whether a client may use a name as its own, which lets it both publish and play. That takes
-    /// the name's push signature, unless both are open to the client.
+    /// the name's push signature, unless both are open to the client without a back end's
+    /// approval.
     #[must_use]
     pub fn may_own(&self, visit: &AccessRequest<'_>) -> bool {
         let passes = |access: &StreamAccess, action| {
@@ -109,8 +140,10 @@ impl StreamRegistry {
         let mut signed_only = StreamAccess::clone(&access);
         signed_only.push.open = false;
 
-        let is_open = passes(&access, Action::Push) && passes(&access, Action::Play);
-        let may_own = is_open || passes(&signed_only, Action::Push);
+        let is_open =
+            |action| passes(&access, action) && self.shared.admission.reviewer(action).is_none();
+        let may_own =
+            (is_open(Action::Push) && is_open(Action::Play)) || passes(&signed_only, Action::Push);
         if !may_own {
             metrics::counter!("stoa_live_denied_total").increment(1);
         }

@@ -1,14 +1,11 @@
 //! Ending a publisher from outside, and the reason that it is told.
 
-use std::{
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::sync::atomic::Ordering;
 
+use live_core::failover::{Input, public_name};
 use proto::id::StreamName;
-use tokio::time::timeout;
 
-use super::{Publisher, StreamRegistry, stream::Stream};
+use super::{Publisher, PublisherChange, StreamRegistry, stream::Stream};
 
 /// Why a publisher has lost its stream. The text is for the encoder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,24 +40,11 @@ impl Publisher {
         }
     }
 
-    /// Evicts it after `lifetime`, unless it has gone by then.
-    pub(super) fn limit_lifetime(&self, lifetime: Duration) {
-        let registry = self.registry.clone();
-        let stream = Arc::clone(&self.stream);
-        let ticket = self.ticket;
-        let mut updates = stream.updates.subscribe();
-
-        tokio::spawn(async move {
-            let gone = async {
-                while stream.owner.load(Ordering::Relaxed) == ticket && stream.is_published() {
-                    // The stream holds the sender.
-                    let _ = updates.changed().await;
-                }
-            };
-            if timeout(lifetime, gone).await.is_err() {
-                registry.evict_ticket(&stream, ticket, Eviction::LifetimeOver);
-            }
-        });
+    /// Ends its stream if the lifetime that the back end allowed has passed.
+    pub(super) fn enforce_lifetime(&self) {
+        if self.ends_at.is_some_and(|at| self.registry.shared.clock.now() >= at) {
+            self.registry.evict_ticket(&self.stream, self.ticket, Eviction::LifetimeOver);
+        }
     }
 }
 
@@ -69,18 +53,32 @@ impl Stream {
     pub(super) fn revoke(&self, eviction: Eviction) {
         let ticket = self.owner.fetch_add(1, Ordering::Relaxed);
         *self.eviction.lock() = Some((ticket, eviction));
+        self.events.close(PublisherChange::Evicted(eviction));
     }
 }
 
 impl StreamRegistry {
-    /// Ends a stream, regardless of its publisher: viewers are notified at once.
+    /// Ends this node's publishers of a stream and of its inputs. Viewers are notified at once.
     pub fn evict(&self, name: &StreamName, eviction: Eviction) {
-        let Some(stream) = self.shared.streams.read().get(name).cloned() else { return };
-        self.evict_ticket(&stream, stream.owner.load(Ordering::Relaxed), eviction);
+        for name in with_inputs(name) {
+            let stream = self.shared.streams.read().get(&name).cloned();
+            // A copy ends with its origin.
+            if let Some(stream) = stream.filter(|stream| !stream.is_copy()) {
+                self.evict_ticket(&stream, stream.owner.load(Ordering::Relaxed), eviction);
+            }
+        }
+    }
+
+    /// Whether this node knows of a publisher of a stream or of its inputs, on any node.
+    #[must_use]
+    pub fn has_publisher(&self, name: &StreamName) -> bool {
+        with_inputs(name)
+            .iter()
+            .any(|name| self.publisher_of(name).is_some() || self.announced_by(name).is_some())
     }
 
     /// Ends a stream, if the publisher with this ticket still holds it.
-    pub(super) fn evict_ticket(&self, stream: &Stream, ticket: usize, eviction: Eviction) {
+    fn evict_ticket(&self, stream: &Stream, ticket: usize, eviction: Eviction) {
         let mut log = stream.log.write();
         if !log.is_live() || stream.owner.load(Ordering::Relaxed) != ticket {
             return;
@@ -93,4 +91,11 @@ impl StreamRegistry {
         self.notify_change();
         tracing::info!(stream = %stream.name, %eviction, "publisher dropped");
     }
+}
+
+/// A stream's public name, and then the names of its failover's inputs.
+fn with_inputs(name: &StreamName) -> [StreamName; 3] {
+    let stream = public_name(name.as_str());
+    let [primary, backup] = Input::ALL.map(|input| input.of_stream(stream));
+    [stream.into(), primary, backup]
 }

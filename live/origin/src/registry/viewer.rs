@@ -6,10 +6,14 @@ use std::{
     time::Duration,
 };
 
-use live_core::gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader};
+use live_core::{
+    gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader},
+    url_signing::Protocol,
+};
+use proto::id::StreamName;
 use tokio::{sync::watch, time::timeout};
 
-use super::{StreamRegistry, stream::Stream};
+use super::{StreamRegistry, audience::CountedViewer, seats::Seat, stream::Stream};
 
 /// What a stream is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,13 +42,48 @@ pub struct Viewer {
     skips: u64,
     behind: Duration,
     purpose: ReaderKind,
+    /// Set for an external client, which can be disconnected.
+    seat: Option<Seat>,
+    /// Counts an external client under its protocol until drop.
+    _counted: Option<CountedViewer>,
 }
 
 impl Viewer {
     pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
         let news = stream.updates.subscribe();
         let (cursor, behind) = (Cursor::START, Duration::ZERO);
-        Self { registry, stream, cursor, news, skips: 0, behind, purpose }
+        Self {
+            registry,
+            stream,
+            cursor,
+            news,
+            skips: 0,
+            behind,
+            purpose,
+            seat: None,
+            _counted: None,
+        }
+    }
+
+    pub(super) fn with_seat(mut self, seat: Seat, protocol: Protocol) -> Self {
+        self.seat = Some(seat);
+        self._counted = Some(CountedViewer::new(Arc::clone(&self.stream), protocol));
+        self
+    }
+
+    /// The name of the stream that it reads.
+    #[must_use]
+    pub fn name(&self) -> &StreamName {
+        &self.stream.name
+    }
+
+    /// Ends when it is disconnected or its lifetime is over. It is for a viewer that gets the media
+    /// another way; [`Self::next`] ends then by itself.
+    pub async fn evicted(&self) {
+        match &self.seat {
+            Some(seat) => seat.over().await,
+            None => std::future::pending().await,
+        }
     }
 
     /// Leaves nothing out that comes from now on. Call it before anything is read, as the next.
@@ -92,10 +131,11 @@ impl Viewer {
 
     /// The next read, and whether a publisher is active.
     fn look(&mut self) -> (Read, bool) {
-        if self.purpose.excludes(&self.stream) {
+        let now = self.registry.shared.clock.now();
+        let is_evicted = self.seat.as_ref().is_some_and(|seat| seat.is_over(now));
+        if is_evicted || self.purpose.excludes(&self.stream) {
             return (Read::Ended, false);
         }
-        let now = self.registry.shared.clock.now();
         let log = self.stream.log.read();
         let (found, is_live) = (log.read(now, &mut self.cursor), log.is_live());
         if let Read::Chunk { chunk, .. } = &found {

@@ -131,7 +131,7 @@ impl EgressTask {
         loop {
             match self.shared.registry.acquire(&egress.stream).await {
                 Ok(publisher) => return Some(publisher),
-                Err(StreamError::Busy) => {}
+                Err(StreamError::Busy | StreamError::Banned) => {}
                 Err(refused) => {
                     tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream");
                 }
@@ -236,7 +236,8 @@ impl EgressTask {
                 None => return Some(is_live),
                 Some(FromMixer::Unit(unit)) => {
                     if !publisher.push(unit) {
-                        tracing::warn!(egress = %self.id, "another publisher has taken the stream over");
+                        let eviction = publisher.eviction();
+                        tracing::warn!(egress = %self.id, %eviction, "egress has lost its stream");
                         return None;
                     }
                     is_live = true;

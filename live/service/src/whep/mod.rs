@@ -23,7 +23,10 @@ use std::{
 };
 
 use live_core::url_signing::AccessRequest;
-use live_origin::{StreamRegistry, registry::StreamError};
+use live_origin::{
+    StreamRegistry,
+    registry::{self, StreamError},
+};
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, Retry},
@@ -87,25 +90,21 @@ impl Whep {
         (whep, rest)
     }
 
-    /// Adds an authorized viewer, which leaves when the queue is dropped.
+    /// Adds an admitted viewer, which leaves when the queue is dropped.
     ///
     /// # Errors
-    /// There is no such stream, the stream has ended, or there are too many viewers.
+    /// The stream has ended.
     pub(crate) fn watch(
         &self,
-        stream: &StreamName,
+        seat: registry::Viewer,
     ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
-        let (feed, state) = self.0.join(stream).map_err(refusal_of)?;
-        let seat = self.0.registry.watch_as(stream).map_err(refusal_of)?;
+        let (feed, state) = self.0.join(seat.name()).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
         self.0.viewers.lock().insert(peer, events_out);
         let (messages_out, messages) = mpsc::channel(MESSAGES_MAX);
         let viewer = Viewer::new(Arc::clone(&self.0), peer, feed, state);
-        tokio::spawn(async move {
-            viewer.run(messages, events).await;
-            drop(seat);
-        });
+        tokio::spawn(viewer.run(seat, messages, events));
         Ok(messages_out)
     }
 
@@ -224,13 +223,16 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Ev
     }
 }
 
-fn refusal_of(refused: StreamError) -> NodeError {
+/// A refusal of the registry, for the gateway.
+pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
     let (code, retry) = match refused {
-        StreamError::Denied(_) => (ErrorCode::StreamDenied, Retry::Never),
+        StreamError::Denied(_) | StreamError::Banned => (ErrorCode::StreamDenied, Retry::Never),
         StreamError::Busy => (ErrorCode::StreamBusy, Retry::Never),
         StreamError::NotFound => (ErrorCode::StreamNotFound, Retry::Never),
         StreamError::Ended => (ErrorCode::StreamEnded, Retry::Never),
         StreamError::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
+        StreamError::Refused(_) => (ErrorCode::CallbackRefused, Retry::Never),
+        StreamError::Unanswered => (ErrorCode::CallbackUnavailable, Retry::After(FULL_RETRY_AFTER)),
     };
     NodeError { code, message: refused.to_string(), retry }
 }

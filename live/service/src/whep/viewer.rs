@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use live_origin::registry;
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId},
@@ -62,15 +63,17 @@ impl Viewer {
         Self { shared, peer, shard, feed, state, request: 0, waiting: None }
     }
 
-    /// Serves it until its client, its connection or the stream ends.
+    /// Serves it until its client, its connection or the stream ends, or it loses its seat.
     pub(super) async fn run(
         mut self,
+        seat: registry::Viewer,
         mut messages: mpsc::Receiver<ViewerMessage>,
         mut events: mpsc::Receiver<Event>,
     ) {
         // A viewer that never connects times out too, to free its slot.
         let mut away_until = Some(Instant::now() + AWAY_MAX);
         let mut may_change = true;
+        let mut evicted = std::pin::pin!(seat.evicted());
         loop {
             let until = away_until.unwrap_or_else(Instant::now);
             tokio::select! {
@@ -102,6 +105,7 @@ impl Viewer {
                     }
                 }
                 () = sleep_until(until), if away_until.is_some() => break,
+                () = &mut evicted => break,
             }
         }
         self.shared.viewers.lock().remove(&self.peer);
@@ -125,7 +129,7 @@ impl Viewer {
             .shared
             .send_command(self.shard, Command::Offer { peer, request, sdp, codecs: Vec::new() })
         {
-            self.answer(request, Err(refusal_of(live_origin::registry::StreamError::Full)));
+            self.answer(request, Err(refusal_of(registry::StreamError::Full)));
         }
     }
 
@@ -143,7 +147,7 @@ impl Viewer {
             State::Starting => {
                 return Err(unfit("the stream has no playable media yet"));
             }
-            State::Ended => return Err(refusal_of(live_origin::registry::StreamError::Ended)),
+            State::Ended => return Err(refusal_of(registry::StreamError::Ended)),
         };
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };

@@ -82,7 +82,7 @@ impl WhipPublisher {
         }
     }
 
-    /// Serves it until its client, its connection or another publisher ends it.
+    /// Serves it until its client, its connection or an eviction ends it.
     pub(super) async fn run(
         mut self,
         mut messages: mpsc::Receiver<ViewerMessage>,
@@ -225,7 +225,7 @@ impl WhipPublisher {
         self.pull()
     }
 
-    /// Hands on what is whole. `false`: another publisher has taken the stream over.
+    /// Hands on what is whole. `false`: it has lost the stream.
     fn pull(&mut self) -> bool {
         let now = self.clock.now();
         let (mut units, mut wanted) = (Vec::new(), None);

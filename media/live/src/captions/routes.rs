@@ -79,14 +79,22 @@ async fn serve(
     Path((stream, file)): Path<(String, String)>,
     parts: Parts,
 ) -> Response {
+    let (stream, parts) = match tracks.hls.admit(&stream, parts).await {
+        Ok(admitted) => admitted,
+        Err(refused) => return refusal(refused),
+    };
     let answer = match tracks.hls.relay_captions(&stream, &file, parts.clone()).await {
         Some(relayed) => Some(relayed.response),
         None => tracks.answer(&stream, &file, parts).await,
     };
     match answer {
         Some(answer) => answer.map(Body::from),
-        None => ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], Error::not_found()).into_response(),
+        None => refusal(Error::not_found()),
     }
+}
+
+fn refusal(error: Error) -> Response {
+    ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], error).into_response()
 }
 
 impl Captions for Tracks {

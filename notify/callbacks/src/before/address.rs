@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use im_core::wire::pb;
-use im_server::review::Subject;
 use parking_lot::Mutex;
 use platform_traces::Span;
 use proto::error::{ErrorCode, NodeError, Retry};
@@ -14,14 +13,12 @@ use tokio::{
 };
 
 use super::{
-    answer::{Ambiguity, Answer},
+    answer::{Ambiguity, Answer, Changes},
     breaker::{Breaker, OPEN_FOR},
-    rewrite,
 };
 use crate::{
     client::{Call, Client, Failure, Request, read_body},
     config::{BeforeAddress, OnFailure},
-    wire::Wire,
 };
 
 /// Most requests under way. Others wait, within their timeout.
@@ -90,13 +87,14 @@ impl Address {
         }
     }
 
-    /// Asks, and does to `subject` what the answer or the failure policy says.
+    /// Asks, and follows the answer or the failure policy. `parse` reads the answer's body. `apply`
+    /// takes the changes of one that allows, and says whether there were any.
     pub(super) async fn review(
         &self,
         client: &Client,
-        wire: &Wire,
         request: Request,
-        subject: &mut Subject<'_>,
+        parse: impl FnOnce(&[u8]) -> Result<Answer, Failure>,
+        apply: impl FnOnce(Changes) -> Result<bool, Failure>,
     ) -> Result<(), NodeError> {
         let Ok(_pending) = self.pending.try_acquire() else {
             return self.unreviewed(Outcome::Overloaded, RETRY_AFTER);
@@ -106,9 +104,9 @@ impl Address {
             return self.unreviewed(Outcome::Skipped, until_trial);
         }
         let call = Call::begin(&self.config.name, &request);
-        let decision = self.ask(client, request).await.and_then(|answer| match answer {
+        let decision = self.ask(client, request, parse).await.and_then(|answer| match answer {
             Answer::Refuse(refusal) => Ok((Outcome::Refused, Some(refusal))),
-            Answer::Allow(changes) => match rewrite::apply(subject, *changes, wire)? {
+            Answer::Allow(changes) => match apply(*changes)? {
                 true => Ok((Outcome::Rewritten, None)),
                 false => Ok((Outcome::Allowed, None)),
             },
@@ -133,7 +131,7 @@ impl Address {
     /// Sends a request past the breaker, and leaves breaker and counts as they are.
     pub(super) async fn test(&self, client: &Client, request: Request) -> pb::CallbackCall {
         let call = Call::begin(&self.config.name, &request);
-        match self.ask(client, request).await {
+        match self.ask(client, request, Answer::parse).await {
             Ok(Answer::Allow(_)) => client.succeeded(call, Outcome::Allowed.name(), ""),
             Ok(Answer::Refuse(why)) => {
                 client.succeeded(call, Outcome::Refused.name(), &why.message)
@@ -157,7 +155,12 @@ impl Address {
         }
     }
 
-    async fn ask(&self, client: &Client, request: Request) -> Result<Answer, Failure> {
+    async fn ask(
+        &self,
+        client: &Client,
+        request: Request,
+        parse: impl FnOnce(&[u8]) -> Result<Answer, Failure>,
+    ) -> Result<Answer, Failure> {
         let exchange = async {
             // The semaphore is never closed.
             let _connection = self.connections.acquire().await;
@@ -166,7 +169,7 @@ impl Address {
                 return Err(Failure::status(&response));
             }
             let status = response.status();
-            self.resolve_ambiguity(status, Answer::parse(&read_body(response).await?)?)
+            self.resolve_ambiguity(status, parse(&read_body(response).await?)?)
         };
         let within = self.config.timeout;
         timeout(within, exchange).await.map_err(|_| Failure::timeout(within))?

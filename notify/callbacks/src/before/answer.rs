@@ -4,6 +4,7 @@ use im_core::wire::{
     normalise::{self, Transport},
     pb::{self, Json as _},
 };
+use live_origin::registry::Grant;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value};
@@ -38,6 +39,8 @@ pub struct Changes {
     pub(super) notice: Option<String>,
     pub(super) text: Option<String>,
     pub(super) users: Option<Vec<String>>,
+    /// The terms for a publisher or viewer.
+    pub(super) grant: Grant,
     /// Why the answer may have been meant as a refusal.
     pub(super) ambiguity: Option<Ambiguity>,
 }
@@ -82,6 +85,14 @@ impl Answer {
     /// # Errors
     /// It is no JSON object, or does not say what to do.
     pub fn parse(body: &[u8]) -> Result<Self, Failure> {
+        Self::parse_with(body, |fields| changes(fields).map_err(|error| error.to_string()))
+    }
+
+    /// As [`Self::parse`], with another reader of an answer that allows.
+    pub(super) fn parse_with(
+        body: &[u8],
+        changes: impl FnOnce(Map<String, Value>) -> Result<Changes, String>,
+    ) -> Result<Self, Failure> {
         let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
         if body.is_empty() {
             return Ok(Self::Allow(Box::default()));
@@ -166,6 +177,7 @@ fn changes(mut fields: Map<String, Value>) -> Result<Changes, platform_http::err
         notice,
         text,
         users: has_users.then_some(users),
+        grant: Grant::default(),
         ambiguity: None,
     })
 }

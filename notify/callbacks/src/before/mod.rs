@@ -1,7 +1,7 @@
 //! Before-callbacks: the node that receives a request asks the back end about it, at most once.
 //!
 //! Codemap: `question` the body; `address` the call and its failure policy; `breaker`; `answer`;
-//! `rewrite` its effect; `repeats` messages that are sent again.
+//! `rewrite` its effect; `repeats` messages that are sent again; `streams` publishers and viewers.
 
 mod address;
 mod answer;
@@ -9,6 +9,7 @@ mod breaker;
 mod question;
 mod repeats;
 mod rewrite;
+mod streams;
 
 use std::sync::{
     Arc,
@@ -121,7 +122,8 @@ impl Before {
         let Some(address) = self.find(|config| config.kinds.contains(&kind)) else { return Ok(()) };
         let fields = question::fields(&subject, context, &self.wire);
         let request = Request { id: fresh_id(), event: format!("before_{}", kind.name()), fields };
-        address.review(&self.client, &self.wire, request, &mut subject).await
+        let apply = |changes| rewrite::apply(&mut subject, changes, &self.wire);
+        address.review(&self.client, request, Answer::parse, apply).await
     }
 
     fn find(&self, is_it: impl Fn(&BeforeAddress) -> bool) -> Option<Arc<Address>> {

@@ -1,0 +1,226 @@
+//! The admission of external publishers and viewers, whatever their protocol: the access rules,
+//! then the bans, then the application's back end.
+
+use std::{
+    borrow::Cow,
+    hash::{BuildHasher as _, RandomState},
+    sync::{Arc, OnceLock, atomic::AtomicBool},
+    time::Duration,
+};
+
+use futures_util::future::BoxFuture;
+use live_core::url_signing::{AccessRequest, Action, Network, StreamAccess};
+use parking_lot::Mutex;
+use proto::id::StreamName;
+use tokio::{
+    sync::{Semaphore, watch},
+    time::timeout,
+};
+
+use super::{
+    StreamError, StreamRegistry, Viewer, bans::Bans, hls_answers::HlsAnswers, seats::Seats,
+};
+
+/// Most questions in flight for one client address, so that it cannot occupy the back end for all.
+const QUESTIONS_PER_ADDRESS_MAX: usize = 16;
+/// Addresses share this many such limits, by their hashes.
+const ADDRESS_GROUPS: usize = 1_024;
+/// How long a question waits behind others of its address.
+const QUEUED_FOR_MAX: Duration = Duration::from_secs(5);
+
+/// The application's back end.
+pub trait BackEnd: Send + Sync {
+    /// Whether it is asked about an action. Called for every HLS request.
+    fn reviews(&self, action: Action) -> bool;
+
+    /// Asks it, within a bounded time.
+    fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict>;
+}
+
+/// The outcome of a question to the back end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// It allows the request, on these terms.
+    Allowed(Grant),
+    /// It refuses, with this message.
+    Refused(String),
+    /// It did not answer, and such requests pass.
+    FailedOpen,
+    /// It did not answer, and such requests are refused.
+    FailedClosed,
+}
+
+/// The terms on which a back end allows a request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Grant {
+    /// The stream to publish or play, in place of the requested one.
+    pub stream: Option<StreamName>,
+    /// How long the client may stay.
+    pub lifetime: Option<Duration>,
+    /// The label by which a viewer is disconnected and banned.
+    pub viewer: Option<Arc<str>>,
+}
+
+/// What a registry knows for admitting clients.
+pub(super) struct Admission {
+    back_end: OnceLock<Arc<dyn BackEnd>>,
+    /// The node is starting, and has not set its back end yet.
+    is_held: watch::Sender<bool>,
+    questions: Vec<Semaphore>,
+    /// Its secret key keeps clients from choosing hashes.
+    hasher: RandomState,
+    /// Whether the rules for viewers depend only on the URL. Every HLS response reads it.
+    pub(super) is_cacheable: AtomicBool,
+    pub(super) bans: Bans,
+    pub(super) seats: Mutex<Seats>,
+    pub(super) hls_answers: Mutex<HlsAnswers>,
+}
+
+impl Admission {
+    pub(super) fn new(access: &StreamAccess) -> Self {
+        metrics::counter!("stoa_live_questions_refused_total").increment(0);
+        metrics::counter!("stoa_live_viewers_disconnected_total").increment(0);
+        metrics::counter!("stoa_hls_answers_dropped_total").increment(0);
+
+        let limit = |_| Semaphore::new(QUESTIONS_PER_ADDRESS_MAX);
+        Self {
+            back_end: OnceLock::new(),
+            is_held: watch::Sender::new(false),
+            questions: (0..ADDRESS_GROUPS).map(limit).collect(),
+            hasher: RandomState::new(),
+            is_cacheable: AtomicBool::new(access.play.is_cacheable()),
+            bans: Bans::default(),
+            seats: Mutex::default(),
+            hls_answers: Mutex::default(),
+        }
+    }
+
+    /// The back end, if it reviews an action.
+    pub(super) fn reviewer(&self, action: Action) -> Option<&dyn BackEnd> {
+        self.back_end.get().map(Arc::as_ref).filter(|back_end| back_end.reviews(action))
+    }
+
+    /// The back end's terms for a client with a connection of its own.
+    pub(super) async fn review(&self, request: &AccessRequest<'_>) -> Result<Grant, StreamError> {
+        // `self` holds the sender.
+        let _ = self.is_held.subscribe().wait_for(|is_held| !is_held).await;
+
+        match self.reviewer(request.action) {
+            Some(back_end) => self.ask(back_end, request).await?.into_grant(),
+            None => Ok(Grant::default()),
+        }
+    }
+
+    async fn ask(
+        &self,
+        back_end: &dyn BackEnd,
+        request: &AccessRequest<'_>,
+    ) -> Result<Verdict, StreamError> {
+        let hash = self.hasher.hash_one(request.address.map(Network::of_subscriber));
+        let group = usize::try_from(hash % ADDRESS_GROUPS as u64).ok();
+        let limit = group.and_then(|group| self.questions.get(group)).ok_or(StreamError::Full)?;
+        let Ok(_permit) = timeout(QUEUED_FOR_MAX, limit.acquire()).await else {
+            metrics::counter!("stoa_live_questions_refused_total").increment(1);
+            return Err(StreamError::Full);
+        };
+
+        Ok(back_end.ask(request).await)
+    }
+
+    /// What tells the HLS viewers at one address apart.
+    fn viewer_hash(&self, request: &AccessRequest<'_>) -> u64 {
+        self.hasher.hash_one((request.stream, request.parameters().collect::<Vec<_>>()))
+    }
+}
+
+impl Verdict {
+    fn into_grant(self) -> Result<Grant, StreamError> {
+        let refusal = match self {
+            Self::Allowed(grant) => return Ok(grant),
+            Self::FailedOpen => return Ok(Grant::default()),
+            Self::Refused(message) => StreamError::Refused(message),
+            Self::FailedClosed => StreamError::Unanswered,
+        };
+        metrics::counter!("stoa_live_denied_total").increment(1);
+        Err(refusal)
+    }
+}
+
+impl StreamRegistry {
+    /// Makes publishers and viewers wait for [`Self::set_back_end`], so that none enters unasked
+    /// while the node starts.
+    pub fn hold_admission(&self) {
+        self.shared.admission.is_held.send_replace(true);
+    }
+
+    /// Sets the back end that is asked about publishers and viewers. Only the first call counts.
+    pub fn set_back_end(&self, back_end: Arc<dyn BackEnd>) {
+        self.shared.admission.back_end.get_or_init(|| back_end);
+        self.shared.admission.is_held.send_replace(false);
+    }
+
+    /// Starts playback for an external client with a connection of its own. The back end may choose
+    /// another stream: see [`Viewer::name`].
+    ///
+    /// # Errors
+    /// Access is denied, there is nothing to watch, or there are too many viewers.
+    pub async fn watch(&self, request: &AccessRequest<'_>) -> Result<Viewer, StreamError> {
+        self.check(request)?;
+        let address = request.address.map(Network::of_subscriber);
+        self.check_viewer_ban(request.stream, address, None)?;
+
+        // Boxed, because the connections of thousands of viewers would keep room for its state.
+        let grant = Box::pin(self.shared.admission.review(request)).await?;
+        let stream = grant.stream.clone().unwrap_or_else(|| request.stream.into());
+
+        // Seated before the check, so that a ban either refuses the viewer or finds it.
+        let seat = self.seat(&stream, address, &grant);
+        self.check_viewer_ban(stream.as_str(), address, grant.viewer.as_deref())?;
+        Ok(self.watch_as(&stream)?.with_seat(seat, request.protocol))
+    }
+
+    /// Admits one request of a viewer without a connection of its own, and returns the stream that
+    /// it gets. The back end is asked once for all requests of a viewer.
+    ///
+    /// # Errors
+    /// Access is denied.
+    pub async fn admit_request<'a>(
+        &self,
+        request: &AccessRequest<'a>,
+    ) -> Result<Cow<'a, str>, StreamError> {
+        self.check(request)?;
+        let address = request.address.map(Network::of_subscriber);
+        self.check_viewer_ban(request.stream, address, None)?;
+        let Some(back_end) = self.shared.admission.reviewer(Action::Play) else {
+            return Ok(Cow::Borrowed(request.stream));
+        };
+
+        // Boxed, so that requests without a back end do not carry its state.
+        let grant = Box::pin(self.remembered_grant(back_end, request)).await?;
+        let renamed = grant.stream.map(|stream| Cow::Owned(stream.to_string()));
+        let stream = renamed.unwrap_or(Cow::Borrowed(request.stream));
+        self.check_viewer_ban(&stream, address, grant.viewer.as_deref())?;
+        Ok(stream)
+    }
+
+    async fn remembered_grant(
+        &self,
+        back_end: &dyn BackEnd,
+        request: &AccessRequest<'_>,
+    ) -> Result<Grant, StreamError> {
+        let admission = &self.shared.admission;
+        let clock = self.shared.clock;
+        let key = (request.address.map(Network::of_subscriber), admission.viewer_hash(request));
+        let slot = admission.hls_answers.lock().slot(clock.now(), key, request.stream);
+
+        let question = || async {
+            let verdict = admission.ask(back_end, request).await?;
+            Ok::<_, StreamError>((verdict, clock.now()))
+        };
+        let (verdict, _) = slot.get_or_try_init(question).await?;
+        verdict.clone().into_grant()
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,109 @@
+//! Disconnecting and banning publishers and viewers, on every node.
+//!
+//! Codemap: this file submits the commands; `follower` applies them to this node's connections;
+//! `rest` the endpoints.
+
+mod follower;
+mod rest;
+
+use std::{fmt, time::Duration};
+
+use live_origin::StreamRegistry;
+use platform_log::LogClient;
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    time::LogTime,
+};
+use state_machine::stream_bans::{self, Command, StreamBans};
+pub use state_machine::stream_bans::{Ban, Target};
+use tokio::time::timeout;
+
+pub(crate) use self::follower::start;
+pub use self::rest::endpoints;
+
+/// How long a ban lasts that names no end, as at Tencent.
+const BAN_USUAL: Duration = Duration::from_secs(7 * 86_400);
+/// How long a caller waits for the log.
+const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+
+/// Disconnects and bans for callers whose rights were checked. Cheap to clone.
+#[derive(Clone)]
+pub struct StreamControl {
+    log: LogClient,
+    registry: StreamRegistry,
+}
+
+impl StreamControl {
+    /// The control of a node's cluster.
+    #[must_use]
+    pub fn new(log: &LogClient, registry: &StreamRegistry) -> Self {
+        Self { log: log.clone(), registry: registry.clone() }
+    }
+
+    /// Disconnects a stream's publishers, which may connect again.
+    ///
+    /// # Errors
+    /// `StreamNotFound`: it has none. `StreamBusy`: an egress makes it. Or the log is unavailable.
+    pub async fn disconnect_publisher(&self, stream: &StreamName) -> Result<(), NodeError> {
+        let state = self.log.state();
+        if state.egresses.egresses().any(|egress| egress.runs() && egress.stream == *stream) {
+            let message = "an egress makes this stream: stop the egress, or ban the stream";
+            return Err(NodeError::new(ErrorCode::StreamBusy, message));
+        }
+        drop(state);
+        if !self.registry.has_publisher(stream) {
+            return Err(ErrorCode::StreamNotFound.into());
+        }
+
+        self.submit(&Command::Disconnect(Target::stream(stream.clone()))).await.map(drop)
+    }
+
+    /// Bans until a time of the wall clock, or for seven days.
+    ///
+    /// # Errors
+    /// The time has passed, a text is too long, there are too many bans, or the log is unavailable.
+    pub async fn ban(
+        &self,
+        target: Target,
+        until: Option<LogTime>,
+        reason: String,
+    ) -> Result<Ban, NodeError> {
+        let until = until.unwrap_or_else(|| self.log.now() + BAN_USUAL);
+        if until <= self.log.now() {
+            let message = "until: the time has passed; it counts milliseconds since 1970";
+            return Err(NodeError::new(ErrorCode::MalformedRequest, message));
+        }
+
+        let command = Command::Ban { target, until: self.log.log_time_at(until), reason };
+        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
+    /// Ends a ban, and returns it.
+    ///
+    /// # Errors
+    /// `NotFound`: there is none. Or the log is unavailable.
+    pub async fn lift(&self, target: Target) -> Result<Ban, NodeError> {
+        self.submit(&Command::Lift(target)).await?.ok_or_else(stream_bans::not_banned)
+    }
+
+    /// The ban of a target, whichever node has acknowledged it.
+    ///
+    /// # Errors
+    /// The log is unavailable.
+    pub async fn find(&self, target: Target) -> Result<Option<Ban>, NodeError> {
+        self.log.linearizable().await?;
+        self.log.read(move |rows| stream_bans::find(rows, &target)).await
+    }
+
+    async fn submit(&self, command: &Command) -> Result<Option<Ban>, NodeError> {
+        let submitted = timeout(ANSWER_WITHIN, self.log.submit_screened::<StreamBans>(command));
+        Ok(submitted.await.map_err(|_| NodeError::from(ErrorCode::OutcomeUnknown))??)
+    }
+}
+
+impl fmt::Debug for StreamControl {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("StreamControl").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,176 @@
+//! The kinds `publish` and `play`: the question about a stream's client, and the answer's terms.
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::future::BoxFuture;
+use im_server::review::Kind;
+use live_core::url_signing::{AccessRequest, Action, is_name};
+use live_origin::registry::{BackEnd, Grant, Verdict};
+use proto::error::ErrorCode;
+use serde_json::{Map, Value, json};
+use state_machine::stream_bans::LABEL_BYTES_MAX;
+
+use super::{Answer, Before, Changes};
+use crate::{
+    client::{Failure, Request, fields_of, fresh_id},
+    service::Service,
+};
+
+/// The longest lifetime: a year.
+const LIFETIME_S_MAX: u64 = 365 * 86_400;
+/// The longest referrer in a question. Clients choose it.
+const REFERER_BYTES_MAX: usize = 1_024;
+
+impl BackEnd for Service {
+    fn reviews(&self, action: Action) -> bool {
+        self.before.reviews(kind_of(action))
+    }
+
+    fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict> {
+        Box::pin(self.before.review_client(request))
+    }
+}
+
+impl Before {
+    async fn review_client(&self, client: &AccessRequest<'_>) -> Verdict {
+        let kind = kind_of(client.action);
+        let Some(address) = self.find(|config| config.kinds.contains(&kind)) else {
+            return Verdict::Allowed(Grant::default());
+        };
+        let event = format!("before_{}", kind.name());
+        let request = Request { id: fresh_id(), event, fields: question(client) };
+
+        let mut grant = None;
+        let parse = |body: &[u8]| Answer::parse_for_stream(client.action, body);
+        let apply = |changes: Changes| {
+            let is_renamed = changes.grant.stream.is_some();
+            grant = Some(changes.grant);
+            Ok(is_renamed)
+        };
+        let reviewed = address.review(&self.client, request, parse, apply).await;
+
+        match reviewed {
+            Ok(()) => grant.map_or(Verdict::FailedOpen, Verdict::Allowed),
+            Err(error) if error.code == ErrorCode::CallbackRefused => {
+                Verdict::Refused(error.message)
+            }
+            Err(_) => Verdict::FailedClosed,
+        }
+    }
+}
+
+impl Answer {
+    /// As [`Self::parse`], for the answer about a stream's publisher or viewer.
+    ///
+    /// # Errors
+    /// It is no JSON object, does not say what to do, or has an invalid term.
+    pub fn parse_for_stream(action: Action, body: &[u8]) -> Result<Self, Failure> {
+        Self::parse_with(body, |fields| terms(action, fields))
+    }
+}
+
+const fn kind_of(action: Action) -> Kind {
+    match action {
+        Action::Push => Kind::Publish,
+        Action::Play => Kind::Play,
+    }
+}
+
+fn question(client: &AccessRequest<'_>) -> Map<String, Value> {
+    let referer =
+        client.referer.and_then(|url| url.get(..url.floor_char_boundary(REFERER_BYTES_MAX)));
+    fields_of(json!({
+        "stream": client.stream,
+        "protocol": client.protocol.name(),
+        "address": client.address.map(|address| address.to_canonical().to_string()),
+        "query": client.unsigned_query(),
+        "referer": referer,
+    }))
+}
+
+/// Reads the fields of an answer that does not refuse.
+fn terms(action: Action, fields: Map<String, Value>) -> Result<Changes, String> {
+    let says_allow = fields.contains_key("allow");
+    let mut grant = Grant::default();
+
+    for (name, value) in fields {
+        // Serializers write so what was not set.
+        let is_unset = value.is_null() || value == "";
+        match name.as_str() {
+            "allow" if value.is_null() || value == true || value == "true" => {}
+            "allow" => return Err("allow is neither true nor false".to_owned()),
+            "stream" | "lifetime" | "viewer" if is_unset => {}
+            "stream" => {
+                let stream = value.as_str().filter(|text| is_name(text));
+                let rule = "stream must have 1 to 128 letters, digits, _, - and .";
+                grant.stream = Some(stream.ok_or(rule)?.into());
+            }
+            "lifetime" => grant.lifetime = Some(lifetime(&value)?),
+            "viewer" if action == Action::Play => grant.viewer = Some(label(value)?),
+            "code" | "message" => {}
+            _ if says_allow => {}
+            // Without `allow`, an unknown key may be another product's way to refuse.
+            _ => {
+                let name: String = name.chars().take(64).collect();
+                return Err(format!("it has the unknown key {name:?}, and no allow"));
+            }
+        }
+    }
+    Ok(Changes { grant, ..Changes::default() })
+}
+
+/// Zero is invalid: back ends mean both "no time left" and "no limit" by it.
+fn lifetime(value: &Value) -> Result<Duration, String> {
+    let seconds = value.as_u64().or_else(|| value.as_str()?.parse().ok());
+    let seconds = seconds.filter(|seconds| (1..=LIFETIME_S_MAX).contains(seconds));
+    let rule = || format!("lifetime must be 1 to {LIFETIME_S_MAX} whole seconds");
+    seconds.map(Duration::from_secs).ok_or_else(rule)
+}
+
+fn label(value: Value) -> Result<Arc<str>, String> {
+    match value {
+        Value::String(text) if text.len() <= LABEL_BYTES_MAX => Ok(text.into()),
+        Value::Number(number) => Ok(number.to_string().into()),
+        _ => Err(format!("viewer must be a text of at most {LABEL_BYTES_MAX} bytes")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Action, Answer, Duration, Grant};
+
+    fn grant(body: &str) -> Result<Grant, String> {
+        match Answer::parse_for_stream(Action::Play, body.as_bytes()) {
+            Ok(Answer::Allow(changes)) => Ok(changes.grant),
+            Ok(Answer::Refuse(refusal)) => Err(refusal.message),
+            Err(failure) => Err(failure.0),
+        }
+    }
+
+    #[test]
+    fn an_answer_names_stream_lifetime_and_viewer() {
+        let expected = Grant {
+            stream: Some("show".into()),
+            lifetime: Some(Duration::from_secs(60)),
+            viewer: Some("7".into()),
+        };
+
+        assert_eq!(grant(r#"{"stream":"show","lifetime":60,"viewer":7}"#), Ok(expected));
+        assert_eq!(grant(r#"{"allow":true,"stream":"","name":"Ada"}"#), Ok(Grant::default()));
+    }
+
+    #[test]
+    fn an_invalid_term_is_a_failure_that_names_it() {
+        for (body, expected) in [
+            (r#"{"stream":"show~backup"}"#, "stream must"),
+            (r#"{"lifetime":0}"#, "lifetime must"),
+            (r#"{"viewer":{"id":7}}"#, "viewer must"),
+            (r#"{"allow":0}"#, "allow is"),
+            (r#"{"allowed":false}"#, "allowed"),
+            (r#"{"allow":false,"message":"unpaid","lifetime":0}"#, "unpaid"),
+        ] {
+            let failure = grant(body).unwrap_err();
+            assert!(failure.contains(expected), "{body}: {failure}");
+        }
+    }
+}

@@ -1,0 +1,288 @@
+//! Bans of live streams and of their viewers, and orders to disconnect them.
+//!
+//! Bans are rows, because a client's signature outlasts its connection. Every node follows the
+//! events, and acts on its own connections.
+
+#[cfg(test)]
+mod tests;
+
+use alloc::{format, string::String, vec, vec::Vec};
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{Domain, Table, Tick, Transaction, key};
+
+/// Most bans of streams. Bans of viewers have as many again, so that they cannot prevent one.
+pub const BANS_MAX: u32 = 100_000;
+/// Most bans of one stream's viewers.
+pub const VIEWER_BANS_PER_STREAM_MAX: u32 = 10_000;
+/// The longest reason, as at Tencent.
+pub const REASON_BYTES_MAX: usize = 2_048;
+/// The longest label of a viewer.
+pub const LABEL_BYTES_MAX: usize = 256;
+/// Most bans that expire by one command.
+const EXPIRED_MAX: usize = 256;
+
+/// By [`Target::key`].
+const BANS: Table<Ban> = Table::of::<StreamBans>(0);
+/// By the end of the ban, then its target.
+const EXPIRIES: Table<(LogTime, Target)> = Table::of::<StreamBans>(1);
+/// By the keys of [`Target::limits`].
+const COUNTS: Table<u32> = Table::of::<StreamBans>(2);
+
+/// Whom a ban or a disconnection is for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Target {
+    /// The stream.
+    pub stream: StreamName,
+    /// Some of its viewers; `None`: its publishers.
+    pub viewer: Option<Viewer>,
+}
+
+/// What viewers are known by.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Viewer {
+    /// The label that the back end gave them.
+    Label(String),
+    /// An IPv4 address or an IPv6 network, in its canonical text.
+    Address(String),
+}
+
+/// A ban.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ban {
+    /// Who is banned.
+    pub target: Target,
+    /// A note for the back end, which clients do not see.
+    pub reason: String,
+    /// When it began.
+    pub created_at: LogTime,
+    /// When it ends.
+    pub until: LogTime,
+}
+
+/// A command about bans and connections.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Bans, or changes the end and the reason of a ban.
+    Ban {
+        /// Whom.
+        target: Target,
+        /// Until when.
+        until: LogTime,
+        /// Why.
+        reason: String,
+    },
+    /// Ends a ban.
+    Lift(Target),
+    /// Disconnects on every node.
+    Disconnect(Target),
+    /// Disconnects all viewers of a stream on every node.
+    DisconnectAudience(StreamName),
+    /// Ends the bans whose time has come.
+    Expire,
+}
+
+/// What every node acts on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// A ban began or was changed.
+    Banned(Target),
+    /// A ban was lifted or has expired.
+    Lifted(Target),
+    /// [`Command::Disconnect`] was applied at this time.
+    Disconnected(Target, LogTime),
+    /// [`Command::DisconnectAudience`] was applied at this time.
+    AudienceDisconnected(StreamName, LogTime),
+}
+
+/// The domain of bans.
+pub struct StreamBans;
+
+impl Domain for StreamBans {
+    const TAG: u8 = 23;
+    type Command = Command;
+    /// The ban that was set or lifted.
+    type Output = Option<Ban>;
+    type Reject = NodeError;
+    type Event = Event;
+
+    fn level(_: &Command) -> Level {
+        Level::STORE
+    }
+
+    fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<Ban>, NodeError> {
+        let event = match command {
+            Command::Ban { target, until, reason } => {
+                let ban = Ban { target, reason, created_at: tx.at, until };
+                return put(tx, ban).map(Some);
+            }
+            Command::Lift(target) => return lift(tx, &target).ok_or_else(not_banned).map(Some),
+            Command::Expire => {
+                expire(tx);
+                return Ok(None);
+            }
+            Command::Disconnect(target) => {
+                target.check()?;
+                Event::Disconnected(target, tx.at)
+            }
+            Command::DisconnectAudience(stream) => Event::AudienceDisconnected(stream, tx.at),
+        };
+        tx.emit::<Self>(vec![event]);
+        Ok(None)
+    }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let next = EXPIRIES.list(tick.rows, &[], 1);
+        next.iter().filter(|(until, _)| *until <= tick.now).map(|_| Command::Expire).collect()
+    }
+}
+
+impl Target {
+    /// The publishers of a stream.
+    #[must_use]
+    pub const fn stream(stream: StreamName) -> Self {
+        Self { stream, viewer: None }
+    }
+
+    /// Its key among the bans, which [`page`] sorts by.
+    #[must_use]
+    pub fn key(&self) -> Vec<u8> {
+        let (kind, name) = match &self.viewer {
+            None => ("all", ""),
+            Some(Viewer::Address(address)) => ("ip", address.as_str()),
+            Some(Viewer::Label(label)) => ("label", label.as_str()),
+        };
+        key(&[self.stream.as_str(), kind, name])
+    }
+
+    fn check(&self) -> Result<(), NodeError> {
+        match &self.viewer {
+            Some(Viewer::Label(name) | Viewer::Address(name)) => {
+                check_length("viewer", name, 1, LABEL_BYTES_MAX)
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The counts that its ban is part of.
+    fn limits(&self) -> Vec<Limit> {
+        let limit = |parts: &[&str], most, name| Limit { key: key(parts), most, name };
+        if self.viewer.is_none() {
+            return vec![limit(&["streams"], BANS_MAX, "streams")];
+        }
+        let of_stream = ["viewers", self.stream.as_str()];
+        vec![
+            limit(&["viewers"], BANS_MAX, "viewers"),
+            limit(&of_stream, VIEWER_BANS_PER_STREAM_MAX, "viewers of this stream"),
+        ]
+    }
+}
+
+/// A count of bans, and how high it may go.
+struct Limit {
+    key: Vec<u8>,
+    most: u32,
+    /// What is counted, for the refusal.
+    name: &'static str,
+}
+
+/// The ban of a target.
+#[must_use]
+pub fn find(rows: &dyn View, target: &Target) -> Option<Ban> {
+    BANS.get(rows, &target.key())
+}
+
+/// At most `limit` bans of one stream or of all, from the [`Target::key`] `from` on.
+#[must_use]
+pub fn page(rows: &dyn View, stream: Option<&StreamName>, from: &[u8], limit: usize) -> Vec<Ban> {
+    let prefix = stream.map(|stream| key(&[stream.as_str()])).unwrap_or_default();
+    BANS.page(rows, &prefix, from, limit)
+}
+
+/// The targets of all bans.
+#[must_use]
+pub fn targets(rows: &dyn View) -> Vec<Target> {
+    EXPIRIES.list(rows, &[], usize::MAX).into_iter().map(|(_, target)| target).collect()
+}
+
+/// The refusal for a ban that does not exist.
+#[must_use]
+pub fn not_banned() -> NodeError {
+    NodeError::new(ErrorCode::NotFound, "there is no such ban")
+}
+
+fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
+    ban.target.check()?;
+    check_length("reason", &ban.reason, 0, REASON_BYTES_MAX)?;
+
+    match find(tx, &ban.target) {
+        Some(former) => {
+            EXPIRIES.remove(tx, &expiry_key(&former));
+            ban.created_at = former.created_at;
+        }
+        None => count_in(tx, &ban.target)?,
+    }
+
+    BANS.put(tx, &ban.target.key(), &ban);
+    EXPIRIES.put(tx, &expiry_key(&ban), &(ban.until, ban.target.clone()));
+    tx.emit::<StreamBans>(vec![Event::Banned(ban.target.clone())]);
+    Ok(ban)
+}
+
+fn lift(tx: &mut Transaction<'_>, target: &Target) -> Option<Ban> {
+    let ban = find(tx, target)?;
+    BANS.remove(tx, &target.key());
+    EXPIRIES.remove(tx, &expiry_key(&ban));
+
+    for Limit { key, .. } in target.limits() {
+        match COUNTS.get(tx, &key) {
+            Some(count @ 2..) => COUNTS.put(tx, &key, &(count - 1)),
+            Some(_) | None => COUNTS.remove(tx, &key),
+        }
+    }
+    tx.emit::<StreamBans>(vec![Event::Lifted(target.clone())]);
+    Some(ban)
+}
+
+fn expire(tx: &mut Transaction<'_>) {
+    for (until, target) in EXPIRIES.list(tx, &[], EXPIRED_MAX) {
+        if until <= tx.at {
+            lift(tx, &target);
+        }
+    }
+}
+
+/// Counts a new ban, if there is room for it.
+fn count_in(tx: &mut Transaction<'_>, target: &Target) -> Result<(), NodeError> {
+    let mut counts = Vec::new();
+    for Limit { key, most, name } in target.limits() {
+        let count = COUNTS.get(tx, &key).unwrap_or(0);
+        if count >= most {
+            return Err(NodeError::new(ErrorCode::TooMany, format!("{most} {name} are banned")));
+        }
+        counts.push((key, count + 1));
+    }
+
+    counts.iter().for_each(|(key, count)| COUNTS.put(tx, key, count));
+    Ok(())
+}
+
+fn expiry_key(ban: &Ban) -> Vec<u8> {
+    [ban.until.0.to_be_bytes().as_slice(), &ban.target.key()].concat()
+}
+
+fn check_length(field: &str, text: &str, min: usize, max: usize) -> Result<(), NodeError> {
+    if (min..=max).contains(&text.len()) {
+        return Ok(());
+    }
+    let message = format!("{field} has {} bytes, and may have {min} to {max}", text.len());
+    Err(NodeError::new(ErrorCode::FieldLength, message))
+}
