@@ -54,19 +54,42 @@ pub fn flv(data: &[u8]) {
     }
 }
 
-/// Segments of another server's HLS.
+/// What an SRT encoder sends, or segments of another server's HLS. The input is read three times in
+/// a row: as a segment, up to a reported loss, and to the end.
 pub fn transport_stream(data: &[u8]) {
     let read = |step: usize| {
-        let (mut demuxer, mut units) = (ts::Demuxer::default(), Vec::new());
-        let all = data.chunks(step).try_for_each(|part| demuxer.handle_input(part));
-        // What was whole before the fault is the same, however the bytes came.
-        let _ended = all.and_then(|()| demuxer.finish());
-        units.extend(std::iter::from_fn(|| demuxer.poll_unit()));
-        units
+        let mut demuxer = ts::Demuxer::default();
+        let result = (0..3).try_for_each(|round| {
+            data.chunks(step).try_for_each(|part| demuxer.handle_input(part))?;
+            if round == 1 {
+                demuxer.handle_loss();
+                return Ok(());
+            }
+            demuxer.finish()
+        });
+        let demuxed: Vec<_> = std::iter::from_fn(|| demuxer.poll()).collect();
+        (demuxed, result, demuxer.take_losses(), demuxer.dropped_track())
     };
-    let units = read(4_096);
-    assert_eq!(units, read(97), "units depend on how their bytes came");
-    units.iter().for_each(check);
+    let outcome = read(4_096);
+    assert_eq!(outcome, read(97), "the outcome depends on how the bytes came");
+
+    // Video that is announced begins with its configuration and a key frame.
+    let mut is_configured = false;
+    let mut has_begun = false;
+    for unit in outcome.0.into_iter().filter_map(live_core::media::Demuxed::into_unit) {
+        check(&unit);
+        match unit {
+            Unit::Video(config) => {
+                is_configured = !config.record.is_empty();
+                has_begun &= is_configured;
+            }
+            Unit::Frame(frame) if frame.kind == proto::media::MediaKind::Video => {
+                has_begun |= frame.keyframe;
+                assert!(is_configured && has_begun, "a frame cannot be decoded");
+            }
+            Unit::Frame(_) | Unit::Audio(_) | Unit::Data(_) => {}
+        }
+    }
 }
 
 /// Its playlists.

@@ -1,15 +1,89 @@
-//! Minimal HEVC parsing (ITU-T H.265) for passthrough: resolution and key frame detection.
+//! Minimal HEVC parsing (ITU-T H.265) for passthrough: the configuration record, resolution and
+//! key frame detection.
 
-use crate::h264::Rbsp;
+use std::collections::BTreeMap;
 
-/// Sequence parameter set (table 7-1).
-const SPS: u8 = 33;
+use bytes::{BufMut as _, Bytes, BytesMut};
+
+use crate::{
+    h264::Rbsp,
+    media::{VideoCodec, VideoConfig},
+};
+
+/// Video, sequence and picture parameter set (table 7-1).
+pub(crate) const VPS: u8 = 32;
+pub(crate) const SPS: u8 = 33;
+pub(crate) const PPS: u8 = 34;
 /// What stands before the parameter sets in a configuration record (ISO/IEC 14496-15 8.3.3.1.2).
 const RECORD_HEAD: usize = 22;
 /// Longest sequence parameter set that is read, and widest and highest frame that is believed:
 /// level 6.2 ends at 16 888 pixels.
 const SPS_BYTES_MAX: usize = 2_048;
 const SIDE_MAX: u32 = 16_888;
+
+/// The latest parameter sets of a stream that carries them between its frames.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ParameterSets {
+    /// By type and number, of which there are 16, 16 and 64.
+    sets: BTreeMap<(u8, u32), Bytes>,
+}
+
+impl ParameterSets {
+    /// Replaces the set that has the type and the number of this one. Ignores what is unreadable,
+    /// or for a layer above the base layer.
+    pub(crate) fn update(&mut self, set: &[u8]) {
+        let is_base_layer = matches!(set, [first, second, ..] if first & 1 == 0 && *second < 8);
+        let number = match nal_type(set) {
+            VPS => Rbsp::new(set, 2).bits(4),
+            SPS => Sps::read(set).map(|sps| sps.number),
+            PPS => Rbsp::new(set, 2).ue_max(63),
+            _ => None,
+        };
+        if is_base_layer && let Some(number) = number {
+            self.sets.insert((nal_type(set), number), Bytes::copy_from_slice(set));
+        }
+    }
+
+    /// The configuration with its record `hvcC`. `None`: a type of set is missing.
+    pub(crate) fn config(&self) -> Option<VideoConfig> {
+        let of_type = |nal_type| self.sets.range((nal_type, 0)..=(nal_type, u32::MAX));
+        let sps = Sps::read(of_type(SPS).next()?.1)?;
+
+        let mut record = BytesMut::new();
+        record.put_u8(1);
+        record.put_slice(&sps.profile_tier_level);
+        // Nothing is promised about segmentation, parallelism and, further on, the frame rate.
+        record.put_slice(&[0xF0, 0, 0xFC]);
+        record.put_slice(&[
+            0xFC | sps.chroma,
+            0xF8 | sps.luma_depth,
+            0xF8 | sps.chroma_depth,
+            0,
+            0,
+        ]);
+        // The last two bits say that NAL units are behind lengths of 4 bytes.
+        record.put_u8((sps.upper_layers + 1) << 3 | u8::from(sps.is_nested) << 2 | 3);
+
+        record.put_u8(3);
+        for nal_type in [VPS, SPS, PPS] {
+            // The high bit says that no such sets are in the frames.
+            record.put_u8(0x80 | nal_type);
+            record.put_u16(u16::try_from(of_type(nal_type).count()).ok().filter(|sets| *sets > 0)?);
+            for (_, set) in of_type(nal_type) {
+                record.put_u16(u16::try_from(set.len()).ok()?);
+                record.put_slice(set);
+            }
+        }
+
+        let Sps { width, height, .. } = sps;
+        Some(VideoConfig { codec: VideoCodec::Hevc, record: record.freeze(), width, height })
+    }
+}
+
+/// The type of a NAL unit, 0..=63; 0 also for an empty one.
+pub(crate) fn nal_type(nal: &[u8]) -> u8 {
+    nal.first().map_or(0, |byte| byte >> 1 & 0x3F)
+}
 
 /// Width and height in pixels, from the configuration record `hvcC`. `None`: there is no sequence
 /// parameter set in it that can be read.
@@ -23,7 +97,7 @@ pub fn size(record: &[u8]) -> Option<(u32, u32)> {
             let (len, behind) = rest.split_first_chunk::<2>()?;
             let (set, next) = behind.split_at_checked(u16::from_be_bytes(*len).into())?;
             if kind & 0x3F == SPS {
-                return sps_size(set);
+                return Sps::read(set).map(|sps| (sps.width, sps.height));
             }
             rest = next;
         }
@@ -31,18 +105,58 @@ pub fn size(record: &[u8]) -> Option<(u32, u32)> {
     None
 }
 
-/// Reads a sequence parameter set up to its size (7.3.2.2.1).
-fn sps_size(set: &[u8]) -> Option<(u32, u32)> {
-    let mut bits = Rbsp::new(set.get(2..).filter(|set| set.len() <= SPS_BYTES_MAX)?, 0);
-    bits.skip(4)?;
-    let layers = bits.byte(3)?;
-    bits.skip(1)?;
-    skip_profile(&mut bits, layers)?;
-    bits.ue()?;
-    let chroma = bits.ue()?;
+/// What a configuration record repeats of a sequence parameter set.
+struct Sps {
+    number: u32,
+    /// Temporal layers above the first.
+    upper_layers: u8,
+    is_nested: bool,
+    profile_tier_level: [u8; 12],
+    chroma: u8,
+    width: u32,
+    height: u32,
+    /// Bits of a sample beyond 8.
+    luma_depth: u8,
+    chroma_depth: u8,
+}
+
+impl Sps {
+    /// Reads it up to its bit depths (7.3.2.2.1).
+    fn read(set: &[u8]) -> Option<Self> {
+        let mut bits = Rbsp::new(set.get(2..).filter(|set| set.len() <= SPS_BYTES_MAX)?, 0);
+        bits.skip(4)?;
+        let upper_layers = bits.byte(3).filter(|layers| *layers < 7)?;
+        let is_nested = bits.flag()?;
+        let mut profile_tier_level = [0; 12];
+        for byte in &mut profile_tier_level {
+            *byte = bits.byte(8)?;
+        }
+        skip_layer_profiles(&mut bits, upper_layers)?;
+
+        let number = bits.ue_max(15)?;
+        let chroma = u8::try_from(bits.ue_max(3)?).ok()?;
+        let (width, height) = read_size(&mut bits, chroma)?;
+        let luma_depth = u8::try_from(bits.ue_max(8)?).ok()?;
+        let chroma_depth = u8::try_from(bits.ue_max(8)?).ok()?;
+        Some(Self {
+            number,
+            upper_layers,
+            is_nested,
+            profile_tier_level,
+            chroma,
+            width,
+            height,
+            luma_depth,
+            chroma_depth,
+        })
+    }
+}
+
+/// Reads the size of a picture, less what is cropped.
+fn read_size(bits: &mut Rbsp<'_>, chroma: u8) -> Option<(u32, u32)> {
     let planes_apart = chroma == 3 && bits.flag()?;
     let side = |bits: &mut Rbsp<'_>| bits.ue().filter(|side| (1..=SIDE_MAX).contains(side));
-    let (mut width, mut height) = (side(&mut bits)?, side(&mut bits)?);
+    let (mut width, mut height) = (side(bits)?, side(bits)?);
     if bits.flag()? {
         let (left, right, top, bottom) = (bits.ue()?, bits.ue()?, bits.ue()?, bits.ue()?);
         let halved = |when: bool| if when && !planes_apart { 2 } else { 1 };
@@ -53,10 +167,8 @@ fn sps_size(set: &[u8]) -> Option<(u32, u32)> {
     (width > 0 && height > 0).then_some((width, height))
 }
 
-/// Passes over `profile_tier_level` (7.3.3) of a stream with so many temporal layers above the
-/// first.
-fn skip_profile(bits: &mut Rbsp<'_>, layers: u8) -> Option<()> {
-    bits.skip(96)?;
+/// Passes over what `profile_tier_level` (7.3.3) says of so many temporal layers above the first.
+fn skip_layer_profiles(bits: &mut Rbsp<'_>, layers: u8) -> Option<()> {
     if layers == 0 {
         return Some(());
     }
@@ -87,7 +199,7 @@ pub fn is_keyframe(frame: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{is_keyframe, size};
+    use super::{ParameterSets, is_keyframe, size};
 
     /// A frame with NAL units of these types.
     fn frame(kinds: &[u8]) -> Vec<u8> {
@@ -115,6 +227,27 @@ mod tests {
         for len in 0..record.len() {
             assert_eq!(size(&record[..len]), None, "{len} bytes");
         }
+    }
+
+    #[test]
+    fn parameter_sets_make_the_record_that_the_encoder_wrote() {
+        let byte = |at: usize| u8::from_str_radix(&RECORD[at..at + 2], 16).unwrap();
+        let record: Vec<u8> = (0..RECORD.len()).step_by(2).map(byte).collect();
+        let pps = [0x44, 1, 0xC1, 0x72, 0xB4, 0x62, 0x40];
+        let mut sets = ParameterSets::default();
+
+        sets.update(&record[28..52]);
+        sets.update(&record[57..]);
+        assert_eq!(sets.config(), None, "a picture parameter set is missing");
+
+        sets.update(&pps);
+        sets.update(&pps);
+        let config = sets.config().unwrap();
+        assert_eq!((config.width, config.height), (322, 182));
+        assert_eq!(
+            config.record,
+            [&record[..22], &[3], &record[23..], &[0xA2, 0, 1, 0, 7], &pps].concat()
+        );
     }
 
     #[test]

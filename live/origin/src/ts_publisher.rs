@@ -2,7 +2,7 @@
 
 use live_core::ts::{Demuxer, TsError};
 
-use crate::registry::Publisher;
+use crate::{TsMonitor, registry::Publisher};
 
 /// Turns the bytes of a transport stream into a live stream. Dropping it means that the push was
 /// interrupted; [`TsPublisher::end`], that this was all.
@@ -10,6 +10,7 @@ use crate::registry::Publisher;
 pub struct TsPublisher {
     publisher: Publisher,
     demuxer: Demuxer,
+    monitor: TsMonitor,
 }
 
 /// Why no more of a transport stream is taken.
@@ -27,7 +28,7 @@ impl TsPublisher {
     /// Begins before the first byte.
     #[must_use]
     pub fn new(publisher: Publisher) -> Self {
-        Self { publisher, demuxer: Demuxer::default() }
+        Self { publisher, demuxer: Demuxer::default(), monitor: TsMonitor::default() }
     }
 
     /// Takes the next bytes, which may be cut anywhere. Never blocks. Returns whether they
@@ -60,10 +61,14 @@ impl TsPublisher {
     }
 
     fn publish_ready(&mut self) -> Result<bool, TsPublishError> {
+        if self.monitor.check(&mut self.demuxer) {
+            self.publisher.set_fault(self.monitor.fault());
+        }
+
         let mut has_media = false;
-        while let Some(unit) = self.demuxer.poll_unit() {
-            has_media = true;
-            if !self.publisher.push(unit) {
+        while let Some(demuxed) = self.demuxer.poll() {
+            has_media |= demuxed.dts().is_some();
+            if !self.publisher.ingest(demuxed) {
                 return Err(TsPublishError::Ended);
             }
         }

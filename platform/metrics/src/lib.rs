@@ -111,6 +111,7 @@ metrics! {
         Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_revocations_refused_total() "Token revocations beyond the limit of a room or the cluster."
         Counter stoa_participant_forwards_refused_total() "Calls of ForwardParticipant beyond the limit of a participant."
+        Counter stoa_room_links_refused_total() "Links beyond 16 of a room."
         Counter stoa_sessions_too_slow_total() "Sessions ended by a full event queue."
         Counter stoa_data_node_messages_lost_total() "Data messages lost between nodes."
     }
@@ -212,6 +213,11 @@ metrics! {
         Gauge stoa_live_streams() "Streams published to this node."
         Gauge stoa_live_viewers() "Viewers on this node; estimated for HLS."
         Counter stoa_live_denied_total() "Publishers and viewers denied access."
+        Counter stoa_live_questions_refused_total()
+            "Clients refused because their address has too many questions to the back end."
+        Counter stoa_live_viewers_disconnected_total() "Viewers disconnected or banned by request."
+        Counter stoa_hls_answers_dropped_total()
+            "Answers of the back end about HLS viewers that were forgotten for lack of room."
         Counter stoa_live_streams_refused_total() "Streams over the node's limit."
         Counter stoa_live_streams_unannounced_total()
             "Streams beyond the 8000 announced to other nodes."
@@ -227,6 +233,7 @@ metrics! {
         Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
         Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
         Counter stoa_live_push_failures_total() "Failed pushes to other servers."
+        Counter stoa_live_targets_refused_total() "Targets of streams beyond 1000 on a node."
         Counter stoa_live_transcoders_refused_total() "Transcoders beyond 64."
         Counter stoa_live_transcoder_frames_dropped_total() "Frames not transcoded in time."
         Counter stoa_rtmp_connections_total() "RTMP connections accepted."
@@ -238,6 +245,15 @@ metrics! {
         Counter stoa_ts_duplicates_total() "Repeated MPEG-TS packets that were ignored."
         Counter stoa_ts_bad_tables_total() "MPEG-TS program tables that were ignored for their checksum."
         Counter stoa_ts_frames_dropped_total() "Frames of MPEG-TS input that were damaged, or came before the next key frame."
+        Counter stoa_srt_connections_total() "SRT publishers accepted."
+        Counter stoa_srt_rejected_total() "SRT callers rejected for options or access."
+        Counter stoa_srt_refused_total() "SRT callers beyond 4096."
+        Counter stoa_srt_address_limited_total() "SRT callers beyond live.srt_per_address."
+        Counter stoa_srt_packets_total() "SRT packets delivered."
+        Counter stoa_srt_packets_missed_total() "SRT packets that were asked for again."
+        Counter stoa_srt_packets_lost_total() "SRT packets not repaired in time."
+        Counter stoa_srt_packets_invalid_total() "Malformed or stray datagrams on the SRT port."
+        Counter stoa_srt_packets_dropped_total() "SRT datagrams beyond a full queue."
         Counter stoa_hls_playlists_total() "Playlists served."
         Counter stoa_hls_files_total() "Segments and parts served."
         Counter stoa_hls_relay_requests_total() "Playlists and files requested from other nodes."

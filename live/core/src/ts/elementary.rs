@@ -1,172 +1,146 @@
-//! MPEG-TS elementary stream: reassembles PES packets into video or audio frames.
+//! One elementary stream, from its transport packets to its frames.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::sync::Arc;
 
-use bytes::{Buf as _, Bytes, BytesMut};
+use bytes::Bytes;
 use proto::media::MediaKind;
 
-use super::{BYTES_MAX, HZ, ProgramClock, TsError, apart};
-use crate::{
-    aac, h264,
-    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+use super::{
+    DroppedTrack, Output, TsError,
+    access_unit::AccessUnitReader,
+    adts::AdtsReader,
+    continuity::{Continuity, ContinuityCounter},
+    packet::Packet,
+    pes::{Pes, PesAssembler},
+    tables::{StreamEntry, StreamType},
+    video::VideoReader,
+};
+use crate::media::{
+    AudioCodec, AudioConfig, Demuxed, LegacyAudio, LegacyCodec, Time, Unit, VideoCodec, VideoConfig,
 };
 
-/// Samples in a frame of AAC.
-const AAC_SAMPLES: u64 = 1_024;
-
-/// The type of an elementary stream.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
-    /// H.264.
-    Video,
-    /// AAC behind ADTS headers.
-    Audio,
-}
-
-impl Kind {
-    /// Its `stream_type` (table 2-34).
-    pub(super) const fn stream_type(self) -> u8 {
-        match self {
-            Self::Video => 0x1B,
-            Self::Audio => 0x0F,
-        }
-    }
-}
-
-/// One elementary stream of a program.
+/// The video or the audio of a program.
 #[derive(Clone, Debug)]
 pub(super) struct ElementaryStream {
-    pub(super) kind: Kind,
-    /// What came since the last beginning.
-    packet: BytesMut,
-    sets: h264::Config,
-    video: Option<VideoConfig>,
-    audio: Option<AudioConfig>,
+    pub(super) entry: StreamEntry,
+    counter: ContinuityCounter,
+    assembler: PesAssembler,
+    reader: Reader,
+}
+
+#[derive(Clone, Debug)]
+enum Reader {
+    Video(VideoReader),
+    Aac(AdtsReader),
+    /// The transcoder finds the frames. A packet without a timestamp repeats the latest.
+    Legacy {
+        codec: LegacyCodec,
+        pts: Option<Time>,
+    },
 }
 
 impl ElementaryStream {
-    pub(super) fn new(kind: Kind) -> Self {
-        let sets = h264::Config { length_bytes: 4, sps: Vec::new(), pps: Vec::new() };
-        Self { kind, packet: BytesMut::new(), sets, video: None, audio: None }
-    }
-
-    /// Takes what a transport packet holds of it.
-    pub(super) fn take(
-        &mut self,
-        bytes: &[u8],
-        begins: bool,
-        clock: &mut ProgramClock,
-        units: &mut VecDeque<Unit>,
-    ) -> Result<(), TsError> {
-        if begins {
-            self.finish(clock, units)?;
-        } else if self.packet.is_empty() {
-            // The beginning was missed.
-            return Ok(());
-        }
-        if self.packet.len() + bytes.len() > BYTES_MAX {
-            return Err(TsError::TooLong);
-        }
-        self.packet.extend_from_slice(bytes);
-        Ok(())
-    }
-
-    /// Takes a whole segment of audio that has no packets and begins at `ticks`.
-    pub(super) fn take_packed(
-        &mut self,
-        ticks: u64,
-        audio: Bytes,
-        clock: &mut ProgramClock,
-        units: &mut VecDeque<Unit>,
-    ) {
-        self.read_audio(clock.extend(ticks), audio, units);
-    }
-
-    /// What came is whole.
-    pub(super) fn finish(
-        &mut self,
-        clock: &mut ProgramClock,
-        units: &mut VecDeque<Unit>,
-    ) -> Result<(), TsError> {
-        let packet = self.packet.split().freeze();
-        let Some((pts, dts, data)) = (!packet.is_empty()).then(|| read_pes(packet)).flatten()
-        else {
-            return Ok(());
+    /// Announces the track, so that the live stream begins with both although a muxer holds audio
+    /// back. `None`: the stream's type is not carried.
+    pub(super) fn open(entry: StreamEntry, output: &mut Output) -> Option<Self> {
+        let record = Bytes::new;
+        let video = |codec, access_units| {
+            let config = VideoConfig { codec, record: record(), width: 0, height: 0 };
+            let reader = Reader::Video(VideoReader::new(access_units));
+            (MediaKind::Video, reader, Demuxed::Unit(Unit::Video(Arc::new(config))))
         };
-        let at = clock.extend(dts);
-        let later = u64::try_from(apart(dts, pts)).unwrap_or(0);
-        match self.kind {
-            Kind::Video => self.read_video(at, at + later, &data, units),
-            Kind::Audio => self.read_audio(at, data, units),
+        let (kind, reader, announcement) = match entry.stream_type {
+            StreamType::H264 => video(VideoCodec::H264, AccessUnitReader::h264()),
+            StreamType::Hevc => video(VideoCodec::Hevc, AccessUnitReader::hevc()),
+            StreamType::Aac => {
+                let codec = AudioCodec::Aac;
+                let config = AudioConfig { codec, record: record(), rate_hz: 0, channels: 0 };
+                let reader = Reader::Aac(AdtsReader::default());
+                (MediaKind::Audio, reader, Demuxed::Unit(Unit::Audio(Arc::new(config))))
+            }
+            StreamType::Legacy(codec) => {
+                let announcement = Demuxed::LegacyAudio(LegacyAudio::announcement(codec));
+                (MediaKind::Audio, Reader::Legacy { codec, pts: None }, announcement)
+            }
+            StreamType::Unsupported(..) | StreamType::Unnamed | StreamType::Data => return None,
+        };
+
+        output.demuxed.push_back(announcement);
+        let assembler = PesAssembler::new(kind);
+        Some(Self { entry, counter: ContinuityCounter::default(), assembler, reader })
+    }
+
+    pub(super) fn handle_packet(
+        &mut self,
+        packet: &Packet<'_>,
+        output: &mut Output,
+    ) -> Result<(), TsError> {
+        let continuity = self.counter.check(packet);
+        if continuity == Continuity::Duplicate {
+            output.losses.duplicates += 1;
+            return Ok(());
+        }
+        if continuity == Continuity::Gap || self.assembler.would_break(packet.is_unit_start) {
+            output.losses.gaps += 1;
+            self.discard(output);
+        }
+
+        let on_whole = |pes| self.reader.read(pes, output);
+        if !self.assembler.push(packet.payload, packet.is_unit_start, on_whole)? {
+            output.losses.gaps += 1;
+            self.discard(output);
         }
         Ok(())
     }
 
-    fn read_video(&mut self, dts: u64, pts: u64, stream: &[u8], units: &mut VecDeque<Unit>) {
-        let (mut data, mut keyframe) = (BytesMut::with_capacity(stream.len() + 64), false);
-        for nal in h264::annex_b(stream) {
-            match h264::nal_type(nal) {
-                h264::SPS | h264::PPS => self.sets.update_parameter_set(nal),
-                h264::AUD => {}
-                kind => {
-                    keyframe |= kind == h264::IDR;
-                    h264::push(&mut data, nal);
-                }
-            }
+    /// An unknown number of packets is lost, which the counter misses if it is a multiple of 16.
+    pub(super) fn handle_loss(&mut self, output: &mut Output) {
+        self.counter.restart();
+        self.discard(output);
+    }
+
+    /// Passes on what came last. Many segmenters begin their counters anew after that.
+    pub(super) fn finish(&mut self, output: &mut Output) {
+        self.counter.restart();
+        if self.assembler.would_break(true) {
+            output.losses.gaps += 1;
+            self.discard(output);
         }
-        let config = (!self.sets.pps.is_empty()).then(|| self.sets.write()).flatten();
-        let config = config.and_then(h264::read_config);
-        if config.is_some() && config != self.video {
-            units.extend(config.clone().map(|config| Unit::Video(Arc::new(config))));
-            self.video = config;
-        }
-        if self.video.is_some() && !data.is_empty() {
-            let dts = Time::from_ticks(dts, HZ);
-            let pts = Time::from_ticks(pts, HZ).max(dts);
-            let (kind, data) = (MediaKind::Video, data.freeze());
-            units.push_back(Unit::Frame(Frame { kind, dts, pts, keyframe, data }));
+        if let Some(pes) = self.assembler.finish() {
+            self.reader.read(pes, output);
         }
     }
 
-    fn read_audio(&mut self, begins: u64, mut stream: Bytes, units: &mut VecDeque<Unit>) {
-        let begins = Time::from_ticks(begins, HZ);
-        let mut frames = 0;
-        while let Some((rate_hz, channels, head, len)) = aac::read_adts(&stream) {
-            let config = aac::config(rate_hz, channels);
-            if config.is_some() && config != self.audio {
-                units.extend(config.clone().map(|config| Unit::Audio(Arc::new(config))));
-                self.audio = config;
-            }
-            let mut data = stream.split_to(len);
-            data.advance(head);
-            let at = begins.0 + Time::from_ticks(frames * AAC_SAMPLES, rate_hz).0;
-            frames += 1;
-            if self.audio.is_some() && !data.is_empty() {
-                let (kind, at) = (MediaKind::Audio, Time(at));
-                units.push_back(Unit::Frame(Frame {
-                    kind,
-                    dts: at,
-                    pts: at,
-                    keyframe: true,
-                    data,
-                }));
-            }
+    /// Why nothing of it is passed on, although its codec is carried.
+    pub(super) const fn dropped(&self) -> Option<DroppedTrack> {
+        match &self.reader {
+            Reader::Video(video) if video.lacks_keyframes() => Some(DroppedTrack::NoKeyframe),
+            Reader::Aac(aac) if aac.is_unreadable() => Some(DroppedTrack::UnreadableAudio),
+            Reader::Video(_) | Reader::Aac(_) | Reader::Legacy { .. } => None,
+        }
+    }
+
+    /// Drops the frame in progress, and those that will depend on it.
+    fn discard(&mut self, output: &mut Output) {
+        output.losses.frames_dropped += u64::from(self.assembler.discard());
+        match &mut self.reader {
+            Reader::Video(video) => video.on_gap(),
+            Reader::Aac(aac) => aac.on_gap(),
+            Reader::Legacy { pts, .. } => *pts = None,
         }
     }
 }
 
-/// PTS and DTS in ticks, and the payload of a PES packet (2.4.3.6). `None`: it has no timestamp.
-fn read_pes(mut packet: Bytes) -> Option<(u64, u64, Bytes)> {
-    let [0, 0, 1, _, _, _, _, flags, more] = *packet.first_chunk::<9>()? else { return None };
-    let times = packet.get(9..9 + usize::from(more))?;
-    let pts = time(times.get(..5)?).filter(|_| flags & 0x80 != 0)?;
-    let dts = times.get(5..10).filter(|_| flags & 0x40 != 0).and_then(time);
-    packet.advance(9 + usize::from(more));
-    Some((pts, dts.unwrap_or(pts), packet))
-}
-
-/// 33 bits in five bytes.
-fn time(bytes: &[u8]) -> Option<u64> {
-    let [a, b, c, d, e] = bytes.first_chunk::<5>()?.map(u64::from);
-    Some((a >> 1 & 7) << 30 | b << 22 | (c >> 1) << 15 | d << 7 | e >> 1)
+impl Reader {
+    fn read(&mut self, pes: Pes, output: &mut Output) {
+        match self {
+            Self::Video(video) => video.read(&pes, output),
+            Self::Aac(aac) => aac.read(pes, output),
+            Self::Legacy { codec, pts } => {
+                *pts = pes.timestamps.map(|times| output.clock.unwrap_times(times).1).or(*pts);
+                let audio = pts.map(|pts| LegacyAudio { codec: *codec, pts, data: pes.data });
+                output.demuxed.extend(audio.map(Demuxed::LegacyAudio));
+            }
+        }
+    }
 }

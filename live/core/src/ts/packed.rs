@@ -21,5 +21,5 @@ pub(super) fn read(mut segment: Bytes) -> Option<(u64, Bytes)> {
     let owner = tag.windows(OWNER.len()).position(|bytes| bytes == OWNER)?;
     let ticks = u64::from_be_bytes(*tag.get(owner + OWNER.len()..)?.first_chunk()?);
     segment.advance(HEAD + len);
-    Some((ticks & ((1 << super::BITS) - 1), segment))
+    Some((ticks & ((1 << super::clock::BITS) - 1), segment))
 }

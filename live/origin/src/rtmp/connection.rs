@@ -12,7 +12,7 @@ use std::{
 
 use live_core::{
     gop_cache::{Chunk, PlayerAudio},
-    media::Unit,
+    media::{Demuxed, Unit},
     rtmp::{self, Event, Request, RtmpError, Server},
     url_signing::{AccessDenied, AccessRequest, Action},
 };
@@ -116,12 +116,12 @@ impl<T: Transport> Connection<T> {
                 }
                 Event::Play(request) => {
                     let visit = self.access_request(&request, Action::Play, address).await?;
-                    match registry.watch(&visit) {
+                    match registry.watch(&visit).await {
                         Ok(viewer) => self.play(viewer, request.audio).await?,
                         Err(refused) => return self.refuse(&refused.to_string()).await,
                     }
                 }
-                Event::Unit(_) | Event::Ended => {}
+                Event::Unit(_) | Event::LegacyAudio(_) | Event::Ended => {}
             }
         }
     }
@@ -141,6 +141,7 @@ impl<T: Transport> Connection<T> {
         }
         Ok(AccessRequest {
             action,
+            protocol: T::PROTOCOL,
             stream: &request.stream,
             query: &request.query,
             referer: request.page_url.as_deref(),
@@ -154,14 +155,14 @@ impl<T: Transport> Connection<T> {
         self.buffer.resize(READ_BYTES, 0);
         let mut left_out = None;
         loop {
-            match timeout(SILENT_FOR_MAX, self.next_unit()).await {
-                Ok(Ok(Some(unit))) => {
+            match timeout(SILENT_FOR_MAX, self.next_demuxed()).await {
+                Ok(Ok(Some(demuxed))) => {
                     if self.server.dropped_audio() != left_out {
                         left_out = self.server.dropped_audio();
                         publisher.set_fault(left_out.map(|error| error.to_string()));
                     }
-                    if !publisher.push(unit) {
-                        return self.refuse("another publisher has taken the stream over").await;
+                    if !publisher.ingest(demuxed) {
+                        return self.refuse(&publisher.eviction().to_string()).await;
                     }
                 }
                 Ok(Ok(None)) => {
@@ -181,10 +182,11 @@ impl<T: Transport> Connection<T> {
     }
 
     /// The next piece of what is published; `None`: that was all.
-    async fn next_unit(&mut self) -> Result<Option<Unit>, Fault> {
+    async fn next_demuxed(&mut self) -> Result<Option<Demuxed>, Fault> {
         loop {
             match self.next_event().await? {
-                Event::Unit(unit) => return Ok(Some(unit)),
+                Event::Unit(unit) => return Ok(Some(Demuxed::Unit(unit))),
+                Event::LegacyAudio(audio) => return Ok(Some(Demuxed::LegacyAudio(audio))),
                 Event::Ended => return Ok(None),
                 Event::Publish(_) | Event::Play(_) => {}
             }

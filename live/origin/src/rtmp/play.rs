@@ -4,7 +4,7 @@ use std::{fmt, io, net::SocketAddr, time::Duration};
 
 use live_core::{
     flv::FlvError,
-    media::Unit,
+    media::Demuxed,
     rtmp::{Client, ClientEvent, RtmpError, Target},
 };
 use tokio::{
@@ -55,12 +55,15 @@ impl Player {
     ///
     /// # Errors
     /// [`PlayError`]; nothing more comes then.
-    pub async fn next(&mut self) -> Result<Option<Unit>, PlayError> {
+    pub async fn next(&mut self) -> Result<Option<Demuxed>, PlayError> {
         loop {
             while let Some(event) = self.client.poll_event()? {
                 match event {
                     ClientEvent::Ready => {}
-                    ClientEvent::Unit(unit) => return Ok(Some(unit)),
+                    ClientEvent::Unit(unit) => return Ok(Some(Demuxed::Unit(unit))),
+                    ClientEvent::LegacyAudio(audio) => {
+                        return Ok(Some(Demuxed::LegacyAudio(audio)));
+                    }
                     ClientEvent::Ended => return Ok(None),
                 }
             }

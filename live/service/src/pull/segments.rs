@@ -5,9 +5,10 @@ use std::{collections::VecDeque, time::Duration};
 
 use live_core::{
     hls::{PLAYLIST_BYTES_MAX, Playlist, PlaylistError, PlaylistReader, read_playlist},
-    media::Unit,
+    media::{Demuxed, Unit},
     ts::Demuxer,
 };
+use live_origin::TsMonitor;
 use proto::media::MediaKind;
 use reqwest::{Response, Url};
 use tokio::{
@@ -37,6 +38,7 @@ pub struct Segments {
     waiting: VecDeque<Url>,
     segment: Option<Response>,
     demuxer: Demuxer,
+    monitor: TsMonitor,
     look_at: Instant,
     news_at: Instant,
     ended: bool,
@@ -55,6 +57,7 @@ impl Segments {
             waiting: VecDeque::new(),
             segment: None,
             demuxer: Demuxer::default(),
+            monitor: TsMonitor::default(),
             look_at: now,
             news_at: now,
             ended: false,
@@ -66,20 +69,25 @@ impl Segments {
         self.follower = PlaylistReader::playing_whole();
     }
 
-    /// Why the stream's audio is left out, if it is.
+    /// Why some of the stream is left out, if it is.
     pub(super) fn left_out(&self) -> Option<String> {
-        self.renditions.as_ref()?.left_out.clone()
+        match &self.renditions {
+            Some(Renditions { video_fault, audio_fault, .. }) => {
+                audio_fault.as_ref().or(video_fault.as_ref()).cloned()
+            }
+            None => self.monitor.fault(),
+        }
     }
 
     /// The next piece of the stream, when it is time for it.
-    pub(super) async fn next(&mut self) -> Result<Unit, PullError> {
+    pub(super) async fn next(&mut self) -> Result<Demuxed, PullError> {
         loop {
             if let Some(renditions) = &mut self.renditions {
                 return renditions.next().await;
             }
-            if let Some(unit) = self.demuxer.poll_unit() {
-                self.wait(&unit).await;
-                return Ok(unit);
+            if let Some(demuxed) = self.demuxer.poll() {
+                self.wait(&demuxed).await;
+                return Ok(demuxed);
             }
             if let Some(segment) = &mut self.segment {
                 match segment.chunk().await? {
@@ -89,6 +97,7 @@ impl Segments {
                         self.demuxer.finish()?;
                     }
                 }
+                self.monitor.check(&mut self.demuxer);
                 continue;
             }
             match self.waiting.pop_front() {
@@ -99,10 +108,10 @@ impl Segments {
         }
     }
 
-    async fn wait(&mut self, unit: &Unit) {
-        let Unit::Frame(frame) = unit else { return };
+    async fn wait(&mut self, demuxed: &Demuxed) {
+        let Some(dts) = demuxed.dts() else { return };
         let now = u64::try_from(self.began_at.elapsed().as_micros()).unwrap_or(u64::MAX);
-        let due = self.follower.due(proto::time::Instant(now), frame.dts);
+        let due = self.follower.due(proto::time::Instant(now), dts);
         sleep_until(self.began_at + Duration::from_micros(due.0)).await;
     }
 
@@ -150,53 +159,67 @@ impl Segments {
 
 /// Video and audio of a stream that are fetched apart, until this is dropped.
 struct Renditions {
-    units: mpsc::Receiver<(MediaKind, Result<Unit, PullError>)>,
-    left_out: Option<String>,
+    pieces: mpsc::Receiver<RenditionPiece>,
+    video_fault: Option<String>,
+    audio_fault: Option<String>,
     _tasks: JoinSet<()>,
+}
+
+/// What one rendition has read next, and why it leaves something out, if it does.
+struct RenditionPiece {
+    kind: MediaKind,
+    demuxed: Result<Demuxed, PullError>,
+    fault: Option<String>,
 }
 
 impl Renditions {
     fn fetch(video: Segments, audio: Segments) -> Self {
-        let (out, units) = mpsc::channel(WAITING_MAX);
+        let (out, pieces) = mpsc::channel(WAITING_MAX);
         let mut tasks = JoinSet::new();
         tasks.spawn(pass(video, MediaKind::Video, out.clone()));
         tasks.spawn(pass(audio, MediaKind::Audio, out));
-        Self { units, left_out: None, _tasks: tasks }
+        Self { pieces, video_fault: None, audio_fault: None, _tasks: tasks }
     }
 
-    async fn next(&mut self) -> Result<Unit, PullError> {
+    async fn next(&mut self) -> Result<Demuxed, PullError> {
         loop {
-            match self.units.recv().await.ok_or(PullError::Ended)? {
-                (_, Ok(unit)) => return Ok(unit),
+            let RenditionPiece { kind, demuxed, fault } =
+                self.pieces.recv().await.ok_or(PullError::Ended)?;
+            match kind {
+                MediaKind::Video => self.video_fault = fault,
+                MediaKind::Audio => self.audio_fault = fault,
+            }
+
+            match demuxed {
                 // It will never be readable; the video is.
-                (
-                    MediaKind::Audio,
-                    Err(fault @ (PullError::Segment(_) | PullError::Playlist(_))),
-                ) => {
-                    self.left_out = Some(format!("the audio cannot be fetched: {fault}"));
+                Err(error @ (PullError::Segment(_) | PullError::Playlist(_)))
+                    if kind == MediaKind::Audio =>
+                {
+                    self.audio_fault = Some(format!("the audio cannot be fetched: {error}"));
                 }
-                (_, Err(fault)) => return Err(fault),
+                demuxed => return demuxed,
             }
         }
     }
 }
 
 /// Passes on what a rendition has of one kind, until it ends.
-async fn pass(
-    mut from: Segments,
-    kind: MediaKind,
-    out: mpsc::Sender<(MediaKind, Result<Unit, PullError>)>,
-) {
+async fn pass(mut from: Segments, kind: MediaKind, out: mpsc::Sender<RenditionPiece>) {
     loop {
-        let unit = from.next().await;
-        let is_wanted = match &unit {
-            Ok(Unit::Video(_)) => kind == MediaKind::Video,
-            Ok(Unit::Audio(_)) => kind == MediaKind::Audio,
-            Ok(Unit::Frame(frame)) => frame.kind == kind,
-            Ok(Unit::Data(_)) | Err(_) => true,
+        let demuxed = from.next().await;
+        let is_wanted = match &demuxed {
+            Ok(Demuxed::Unit(Unit::Video(_))) => kind == MediaKind::Video,
+            Ok(Demuxed::Unit(Unit::Audio(_)) | Demuxed::LegacyAudio(_)) => kind == MediaKind::Audio,
+            Ok(Demuxed::Unit(Unit::Frame(frame))) => frame.kind == kind,
+            Ok(Demuxed::Unit(Unit::Data(_))) | Err(_) => true,
         };
-        let ends = unit.is_err();
-        if is_wanted && out.send((kind, unit)).await.is_err() || ends {
+        if !is_wanted {
+            continue;
+        }
+
+        let ends = demuxed.is_err();
+        let piece = RenditionPiece { kind, demuxed, fault: from.left_out() };
+        if out.send(piece).await.is_err() || ends {
             return;
         }
     }

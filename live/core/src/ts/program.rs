@@ -1,0 +1,134 @@
+//! Follows one program through the changes of its tables, and chooses its video and its audio.
+
+use proto::media::MediaKind;
+
+use super::{
+    DroppedTrack, Output, TsError,
+    elementary::ElementaryStream,
+    packet::Packet,
+    section::SectionAssembler,
+    tables::{self, ProgramEntry, StreamEntry, StreamType},
+};
+
+/// The PID of the program association table.
+pub(super) const PAT_PID: u16 = 0;
+
+/// The first program of a transport stream.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Program {
+    pat: SectionAssembler,
+    pmt: SectionAssembler,
+    entry: Option<ProgramEntry>,
+    video: Option<ElementaryStream>,
+    audio: Option<ElementaryStream>,
+    /// A track that is missing because of its codec.
+    unsupported: Option<DroppedTrack>,
+}
+
+impl Program {
+    pub(super) fn handle_packet(
+        &mut self,
+        packet: &Packet<'_>,
+        output: &mut Output,
+    ) -> Result<(), TsError> {
+        if packet.pid == PAT_PID {
+            for section in self.pat.push(packet, &mut output.losses) {
+                self.choose_program(&tables::programs(&section).unwrap_or_default());
+            }
+        } else if let Some(program) = self.entry.filter(|entry| entry.map_pid == packet.pid) {
+            for section in self.pmt.push(packet, &mut output.losses) {
+                let entries = tables::streams(&section, program.number).unwrap_or_default();
+                self.choose_streams(&entries, output)?;
+            }
+        } else if let Some(stream) = self.streams().find(|stream| stream.entry.pid == packet.pid) {
+            stream.handle_packet(packet, output)?;
+        }
+        Ok(())
+    }
+
+    /// Packets of any stream may be missing before the next one.
+    pub(super) fn handle_loss(&mut self, output: &mut Output) {
+        // What is missed before the first tables was never part of the live stream.
+        output.losses.gaps += u64::from(self.streams().next().is_some());
+        self.streams().for_each(|stream| stream.handle_loss(output));
+    }
+
+    pub(super) fn finish(&mut self, output: &mut Output) {
+        self.streams().for_each(|stream| stream.finish(output));
+    }
+
+    /// Whether a program association table has named it.
+    pub(super) const fn is_found(&self) -> bool {
+        self.entry.is_some()
+    }
+
+    pub(super) fn dropped_track(&self) -> Option<DroppedTrack> {
+        let mut streams = self.video.iter().chain(&self.audio);
+        self.unsupported.or_else(|| streams.find_map(ElementaryStream::dropped))
+    }
+
+    fn streams(&mut self) -> impl Iterator<Item = &mut ElementaryStream> {
+        self.video.iter_mut().chain(&mut self.audio)
+    }
+
+    /// Stays with its program for as long as that is listed.
+    fn choose_program(&mut self, programs: &[ProgramEntry]) {
+        let number = self.entry.map(|entry| entry.number);
+        let same = programs.iter().find(|entry| Some(entry.number) == number);
+        if let Some(entry) = same.or_else(|| programs.first()) {
+            self.entry = Some(*entry);
+        }
+    }
+
+    fn choose_streams(
+        &mut self,
+        entries: &[StreamEntry],
+        output: &mut Output,
+    ) -> Result<(), TsError> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+
+        // H.264 plays in more places than HEVC, and AAC needs no transcoder.
+        let find = |is_wanted: fn(StreamType) -> bool| {
+            entries.iter().copied().find(|entry| is_wanted(entry.stream_type))
+        };
+        let video = find(|codec| codec == StreamType::H264)
+            .or_else(|| find(|codec| codec == StreamType::Hevc));
+        let audio = find(|codec| codec == StreamType::Aac)
+            .or_else(|| find(|codec| matches!(codec, StreamType::Legacy(_))));
+        let missing = match (video, audio) {
+            (None, None) => return Err(TsError::Codecs),
+            (None, Some(_)) => Some(MediaKind::Video),
+            (Some(_), None) => Some(MediaKind::Audio),
+            (Some(_), Some(_)) => None,
+        };
+
+        self.unsupported = entries.iter().find_map(|entry| match entry.stream_type {
+            StreamType::Unsupported(kind, codec) if missing == Some(kind) => Some(match kind {
+                MediaKind::Video => DroppedTrack::VideoCodec(codec),
+                MediaKind::Audio => DroppedTrack::AudioCodec(codec),
+            }),
+            StreamType::Unnamed if missing.is_some() => Some(DroppedTrack::Unnamed),
+            _ => None,
+        });
+        replace_stream(&mut self.video, video, output);
+        replace_stream(&mut self.audio, audio, output);
+        Ok(())
+    }
+}
+
+/// Leaves a stream undisturbed if its entry is the same.
+fn replace_stream(
+    stream: &mut Option<ElementaryStream>,
+    entry: Option<StreamEntry>,
+    output: &mut Output,
+) {
+    if stream.as_ref().map(|stream| stream.entry) == entry {
+        return;
+    }
+    if let Some(old) = stream {
+        old.finish(output);
+    }
+    *stream = entry.and_then(|entry| ElementaryStream::open(entry, output));
+}
