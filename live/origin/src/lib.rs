@@ -8,7 +8,11 @@
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
 //! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
+<<<<<<< Updated upstream
 //! [`srt`] SRT publishers; [`TsPublisher`] transport streams.
+=======
+//! [`TsPublisher`] and [`TsMonitor`] transport streams.
+>>>>>>> Stashed changes
 
 pub mod clock;
 mod connect;
@@ -23,10 +27,12 @@ pub mod rtmp;
 pub mod rtsp;
 pub mod srt;
 pub mod supervisor;
+mod ts_monitor;
 mod ts_publisher;
 
 pub use connect::Dialer;
 pub use error::Error;
 pub use hls::Hls;
 pub use registry::StreamRegistry;
+pub use ts_monitor::TsMonitor;
 pub use ts_publisher::{TsPublishError, TsPublisher};
