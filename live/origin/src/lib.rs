@@ -8,11 +8,7 @@
 //! HTTP-FLV and WebSocket-FLV; [`hls`] playlists and segments; [`record`] recordings on disk;
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
 //! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
-<<<<<<< Updated upstream
-//! [`srt`] SRT publishers; [`TsPublisher`] transport streams.
-=======
-//! [`TsPublisher`] and [`TsMonitor`] transport streams.
->>>>>>> Stashed changes
+//! [`srt`] SRT publishers; [`TsPublisher`] and [`TsMonitor`] transport streams.
 
 pub mod clock;
 mod connect;
