@@ -116,7 +116,7 @@ class Participant:
             options.simulcast = ask.get("simulcast", True)
             feed = rtc.VideoSource(WIDTH, HEIGHT)
             track = rtc.LocalVideoTrack.create_video_track(source, feed)
-            self._spawn(self._film(feed))
+            self._spawn(self._film(feed, ask.get("yuv")))
         else:
             feed = rtc.AudioSource(SAMPLES_PER_SECOND, 1)
             track = rtc.LocalAudioTrack.create_audio_track(source, feed)
@@ -125,11 +125,14 @@ class Participant:
         self.published[source] = track
         return {"sid": publication.sid}
 
-    async def _film(self, feed):
+    async def _film(self, feed, yuv):
         luma, chroma = WIDTH * HEIGHT, WIDTH * HEIGHT // 2
         async for count in ticks(FRAMES_PER_SECOND):
             shade = 32 + (count * 3) % 192
             frame = bytes([shade]) * (luma // 2) + bytes([255 - shade]) * (luma // 2) + bytes([128]) * chroma
+            if yuv:
+                y, u, v = (bytes([value]) for value in yuv)
+                frame = y * luma + u * (chroma // 2) + v * (chroma // 2)
             feed.capture_frame(rtc.VideoFrame(WIDTH, HEIGHT, rtc.VideoBufferType.I420, frame))
 
     async def _sing(self, feed, hertz):

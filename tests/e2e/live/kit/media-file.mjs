@@ -42,6 +42,14 @@ export async function tones(path, candidates) {
   });
 }
 
+/** The amplitude of each of some tones on the left channel; `input` are FFmpeg's arguments. */
+export async function amplitudes(input, candidates) {
+  const raw = ["-vn", "-af", "pan=mono|c0=c0", "-ar", `${SAMPLES_PER_SECOND}`, "-f", "f32le", "-"];
+  const { stdout } = await run("ffmpeg", ["-v", "error", ...input, ...raw], BUFFER);
+  const samples = Array.from({ length: stdout.length / 4 }, (_, at) => stdout.readFloatLE(4 * at));
+  return candidates.map((hertz) => amplitude(samples, hertz));
+}
+
 /** The mean amplitude of a tone, over tenths of a second: its phase may jump between them. */
 function amplitude(samples, hertz) {
   const length = SAMPLES_PER_SECOND / 10;

@@ -1,0 +1,176 @@
+// Two hosts before both audiences, and several streams in one mix.
+
+import { strict as assert } from "node:assert";
+
+import { RoomServiceClient } from "livekit-server-sdk";
+
+import { amplitudes } from "../../e2e/live/kit/media-file.mjs";
+import { ask, colourName, sendColour } from "../../e2e/live/kit/platform.mjs";
+import { colours } from "../../e2e/live/kit/stream.mjs";
+import { Balancer } from "../../harness/balancer.mjs";
+import { Cluster } from "../../harness/cluster.mjs";
+import { KEY, SECRET } from "../../harness/node.mjs";
+import { PythonParticipant } from "../../harness/puppet.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { until } from "../../harness/wait.mjs";
+
+const shared = stage();
+
+const TONES = { red: 440, blue: 1000 };
+const YUV = { red: [81, 90, 240], blue: [41, 240, 110] };
+/** Of the tones that the participants of the Python SDK and FFmpeg's `sine` send. */
+const HOST_AMPLITUDE = 12_000 / 32_768;
+const ENCODER_AMPLITUDE = 1 / 8;
+const QUICK = ["-analyzeduration", "200000"];
+const VIDEO = { width: 320, height: 120, fps: 15, kbps: 200, keyframeSeconds: 1 };
+
+const service = (node) => new RoomServiceClient(node.http, KEY, SECRET);
+
+/** Waits until the halves of a stream show these colours, in any order. */
+function shows(url, ...wanted) {
+  return until(`the mix to show ${wanted}`, async () => {
+    assert.deepEqual((await colours(url, QUICK)).map(colourName).sort(), wanted.sort());
+    return true;
+  });
+}
+
+/** Waits until a stream has the tones of these colours as loud as they are sent, and no other. */
+function playsOnce(url, sent, ...wanted) {
+  return until(`the mix to play ${wanted} once`, async () => {
+    const heard = await amplitudes([...QUICK, "-t", "1", "-i", url], Object.values(TONES));
+    const times = heard.map((amplitude) => amplitude / sent);
+    const isRight = (colour, index) => Math.abs(times[index] - (wanted.includes(colour) ? 1 : 0)) < 0.15;
+    assert.ok(Object.keys(TONES).every(isRight), `the tones are there ${times} times`);
+    return true;
+  });
+}
+
+async function startCluster(later) {
+  const env = { STOA_LIVE__PUSH__OPEN: "true" };
+  const cluster = later(await Cluster.start(3, () => ({ env })));
+  await cluster.linked();
+  return { nodes: cluster.all, front: later(await Balancer.start(cluster.all, { silenceMs: 30_000 })) };
+}
+
+async function host(later, node, room, identity, colour) {
+  const participant = later(await PythonParticipant.join(node, room, identity));
+  await participant.ask("publish", { source: "microphone", hertz: TONES[colour] });
+  await participant.ask("publish", { source: "camera", simulcast: false, yuv: YUV[colour] });
+  return participant;
+}
+
+/** Waits until no room and no ingress of a mix is left. */
+function isDismantled(node, { room, stream }) {
+  return until("the parts of the mix to be gone", async () => {
+    assert.equal((await ask(node, "GET", `/v1/streams/${stream}/mix`)).status, 404);
+    assert.deepEqual((await ask(node, "GET", `/v1/rooms/${room}/ingress`)).body, {});
+    assert.deepEqual(await service(node).listRooms([room]), []);
+    return true;
+  });
+}
+
+scenario("linked hosts hear each other and not themselves, until one of them ends the link", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const peerRoom = `${room}-peer`;
+  const speaker = async (...who) => later(await PythonParticipant.join(node, ...who, { publish: ["microphone"] }));
+  const [ada, bob] = await Promise.all([speaker(room, "ada"), speaker(peerRoom, "bob")]);
+  const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
+
+  const mover = { room, roomAdmin: true, roomRecord: true, destinationRoom: peerRoom };
+  assert.equal((await ask(node, "POST", `/v1/rooms/${room}/links`, spec, mover)).body.name, "WrongRoom");
+  const { status, body: link } = await ask(node, "POST", `/v1/rooms/${room}/links`, spec);
+  assert.deepEqual([status, link.state], [201, "live"]);
+  await Promise.all([ada.hears("bob"), bob.hears("ada")]);
+  assert.deepEqual(Object.keys(await ada.received()), ["bob"]);
+  assert.deepEqual(Object.keys(await bob.received()), ["ada"]);
+
+  const peerHost = { room: peerRoom, roomAdmin: true };
+  const { links } = (await ask(node, "GET", `/v1/rooms/${peerRoom}/links`, undefined, peerHost)).body;
+  assert.deepEqual(links, [{ ...link, room: peerRoom, identity: "bob", peerRoom: room, peerIdentity: "ada" }]);
+  await ask(node, "DELETE", `/v1/rooms/${peerRoom}/links/${link.id}`, undefined, peerHost);
+  await Promise.all([ada.event("participantDisconnected"), bob.event("participantDisconnected")]);
+  assert.deepEqual((await ask(node, "GET", `/v1/rooms/${room}/links`)).body, {});
+});
+
+scenario("one request mixes two streams, and another removes every part of the mix", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const inputs = Object.keys(TONES).map((colour) => ({ stream: `${room}-${colour}` }));
+  for (const [colour, hertz] of Object.entries(TONES)) later(sendColour(node, `${room}-${colour}`, colour, hertz));
+
+  const { status, body } = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: { video: VIDEO } });
+  assert.equal(status, 200, JSON.stringify(body));
+  await shows(body.output.playback.flv, "red", "blue");
+
+  assert.equal((await ask(node, "DELETE", `/v1/streams/${room}/mix`)).status, 200);
+  await isDismantled(node, body.output);
+});
+
+extended("the mix of each linked room has both colours and each tone once, also after a host rejoins", {}, async ({ room, later }) => {
+  const { nodes, front } = await startCluster(later);
+  const peerRoom = `${room}-peer`;
+  const [ada, bob] = await Promise.all([host(later, nodes[0], room, "ada", "red"), host(later, nodes[1], peerRoom, "bob", "blue")]);
+  const mixes = [];
+  for (const name of [room, peerRoom]) {
+    mixes.push((await ask(front, "POST", `/v1/rooms/${name}/egress`, { video: VIDEO })).body.playback.flv);
+  }
+  const bothHaveBoth = async () => {
+    for (const url of mixes) {
+      await shows(url, "red", "blue");
+      await playsOnce(url, HOST_AMPLITUDE, "red", "blue");
+    }
+  };
+  await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
+
+  const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
+  const { body: link } = await ask(front, "POST", `/v1/rooms/${room}/links`, spec);
+  await bothHaveBoth();
+  await Promise.all([ada.sees("bob"), bob.sees("ada"), ada.hears("bob"), bob.hears("ada")]);
+  assert.deepEqual([Object.keys(await ada.received()), Object.keys(await bob.received())], [["bob"], ["ada"]]);
+
+  await ada.ask("leave");
+  await until("the link to wait", async () => (await ask(front, "GET", `/v1/rooms/${peerRoom}/links`)).body.links[0].state === "waiting");
+  await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
+  await host(later, nodes[2], room, "ada", "red");
+  await bothHaveBoth();
+
+  await ask(front, "DELETE", `/v1/rooms/${room}/links/${link.id}`);
+  await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
+  await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
+});
+
+extended("a mix takes streams of several nodes, changes its inputs, outlasts its node, and ends with its egress", {}, async ({ room, later }) => {
+  const { nodes, front } = await startCluster(later);
+  const path = `/v1/streams/${room}/mix`;
+  const set = async (...streams) => {
+    const { status, body } = await ask(front, "PUT", path, { inputs: streams.map((stream) => ({ stream })), output: { video: VIDEO } });
+    assert.equal(status, 200, JSON.stringify(body));
+    return body.output;
+  };
+  const inputsAre = (...states) =>
+    until(`the inputs to be ${states}`, async () => `${(await ask(front, "GET", path)).body.inputs.map(({ state }) => state)}` === `${states}`);
+
+  const output = await set("red", "blue");
+  const { flv } = output.playback;
+  await inputsAre("waiting", "waiting");
+  const sending = Object.entries(TONES).map(([colour, hertz], index) => later(sendColour(nodes[index], colour, colour, hertz)));
+  await inputsAre("live", "live");
+  await shows(flv, "red", "blue");
+  await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+
+  assert.equal((await set("blue")).id, output.id);
+  await playsOnce(flv, ENCODER_AMPLITUDE, "blue");
+  await set("red", "blue");
+  await inputsAre("live", "live");
+
+  const lost = (await ask(front, "GET", path)).body.output.node - 1;
+  await nodes[lost].end("SIGKILL");
+  const colour = Object.keys(TONES)[lost];
+  await sending[lost]?.close();
+  if (colour) later(sendColour(nodes[2], colour, colour, TONES[colour]));
+  await shows(flv, "red", "blue");
+  await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+
+  await ask(front, "DELETE", `/v1/rooms/${output.room}/egress`);
+  await isDismantled(front, output);
+  await shows((await set("red", "blue")).playback.flv, "red", "blue");
+});
