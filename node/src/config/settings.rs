@@ -276,8 +276,8 @@ pub(crate) struct EgressConfig {
     pub(crate) active_per_key: u32,
     /// The minutes of egress that one API key may use in 30 days. 0 means no limit.
     pub(crate) minutes_per_key: u32,
-    /// Whether an egress may push and send its own webhooks to this machine and to private
-    /// networks. In development mode it always may.
+    /// Whether the targets of streams and egresses, and the webhooks of egresses, may be on this
+    /// machine and in private networks. In development mode they always may.
     pub(crate) private_networks: bool,
     /// The folder of backgrounds and logos. Empty means `images` in the data folder.
     pub(crate) images: PathBuf,
