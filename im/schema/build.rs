@@ -92,7 +92,7 @@ fn schema(
     let one = match field.r#type() {
         Type::Message | Type::Enum => json!({ "$ref": format!("#/components/schemas/{name}") }),
         Type::Bool => json!({ "type": "boolean" }),
-        Type::Float => json!({ "type": "number" }),
+        Type::Float | Type::Double => json!({ "type": "number" }),
         Type::Bytes => json!({ "type": "string", "contentEncoding": "base64" }),
         Type::Uint64 => json!({ "type": "string", "pattern": "^[0-9]{1,20}$" }),
         Type::Int64 | Type::Sint64 => json!({ "type": "string", "pattern": "^-?[0-9]{1,19}$" }),

@@ -1,5 +1,8 @@
 //! The service's only source of random names.
 
+use proto::id::NodeId;
+use state_machine::stream_sessions::ReportId;
+
 /// What `{rand}` stands for in the names of one recording.
 pub(crate) fn random_suffix() -> String {
     format!("{:08x}", rand::random::<u32>())
@@ -13,4 +16,9 @@ pub(crate) fn file_id() -> u64 {
 /// A name that no job has.
 pub(crate) fn job_name() -> String {
     format!("{:016x}", rand::random::<u64>())
+}
+
+/// The id of the first report of a new incarnation.
+pub(crate) fn first_report_id(node: NodeId) -> ReportId {
+    ReportId { node, incarnation: rand::random(), sequence: 0 }
 }

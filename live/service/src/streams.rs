@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::BoxFuture;
-use live_core::url_signing::{AccessRequest, Action};
+use live_core::{
+    failover::Input,
+    url_signing::{AccessRequest, Action, Protocol},
+};
 use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
@@ -12,7 +15,12 @@ use rooms_signal::{
 };
 use tokio::sync::mpsc;
 
-use crate::{buckets::Buckets, egress::TargetGuard, pull::Pulls, whep::Whep};
+use crate::{
+    buckets::Buckets,
+    egress::TargetGuard,
+    pull::Pulls,
+    whep::{Whep, refusal_of},
+};
 
 /// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
 const WATCHED_FOR_S: u64 = 86_400;
@@ -54,11 +62,23 @@ impl Origin for Streams {
     }
 
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
-        self.registry.check(&visit(Action::Play, stream, watcher)).is_ok()
+        self.registry.check(&visit(Protocol::Whep, stream, watcher)).is_ok()
+    }
+
+    fn admit_viewer<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        watcher: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<StreamName, NodeError>> {
+        Box::pin(async move {
+            let request = visit(Protocol::Hls, stream, watcher);
+            let admitted = self.registry.admit_request(&request).await.map_err(refusal_of)?;
+            Ok(StreamName::from(&*admitted))
+        })
     }
 
     fn may_own(&self, stream: &StreamName, client: &StreamClient<'_>) -> bool {
-        self.registry.may_own(&visit(Action::Push, stream, client))
+        self.registry.may_own(&visit(Protocol::Whip, stream, client))
     }
 
     fn refuses_target<'a>(&'a self, url: &'a str) -> BoxFuture<'a, bool> {
@@ -97,11 +117,23 @@ impl Origin for Streams {
             stream.node = holder.filter(|_| !stream.live).unwrap_or(stream.node);
             stream.pull = Some(pull);
         }
+        streams.retain(|name, _| Input::split(name.as_str()).is_none());
         streams.into_values().collect()
     }
 
-    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
-        self.whep.watch(stream)
+    fn cluster_viewers(&self, stream: &StreamName) -> [u32; 4] {
+        self.registry.cluster_viewers(stream.as_str()).0
+    }
+
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        who: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
+        Box::pin(async move {
+            let seat = self.registry.watch(&visit(Protocol::Whep, stream, who)).await;
+            self.whep.watch(seat.map_err(refusal_of)?)
+        })
     }
 
     fn publish<'a>(
@@ -109,11 +141,23 @@ impl Origin for Streams {
         stream: &'a StreamName,
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
-        Box::pin(async move { self.whep.publish(&visit(Action::Push, stream, who)).await })
+        Box::pin(async move { self.whep.publish(&visit(Protocol::Whip, stream, who)).await })
     }
 }
 
-fn visit<'a>(action: Action, stream: &'a StreamName, who: &StreamClient<'a>) -> AccessRequest<'a> {
+fn visit<'a>(
+    protocol: Protocol,
+    stream: &'a StreamName,
+    who: &StreamClient<'a>,
+) -> AccessRequest<'a> {
     let StreamClient { query, referer, address } = *who;
-    AccessRequest { action, stream: stream.as_str(), query, referer, address: Some(address) }
+    let action = if protocol == Protocol::Whip { Action::Push } else { Action::Play };
+    AccessRequest {
+        action,
+        protocol,
+        stream: stream.as_str(),
+        query,
+        referer,
+        address: Some(address),
+    }
 }

@@ -36,7 +36,16 @@ pub(crate) async fn until(what: &str, is: impl Fn() -> bool) {
 
 /// Sends audio under a name, until the task is aborted.
 pub(crate) fn send(registry: &StreamRegistry, name: &str) -> tokio::task::JoinHandle<()> {
+    send_audio(registry.publish_as(&name.into()).unwrap())
+}
+
+/// As [`send`], with a session.
+pub(crate) fn send_as_pull(registry: &StreamRegistry, name: &str) -> tokio::task::JoinHandle<()> {
     let publisher = registry.publish_as(&name.into()).unwrap();
+    send_audio(publisher.with_source(registry::PublisherSource::PULL))
+}
+
+fn send_audio(publisher: registry::Publisher) -> tokio::task::JoinHandle<()> {
     let record = Bytes::from_static(&[0x11, 0x90]);
     let config = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     publisher.push(Unit::Audio(Arc::new(config)));

@@ -1,7 +1,7 @@
 //! Publishes a task's stream again under another name, encoded with watermarks.
 
 use live_core::flv::Demuxer;
-use live_origin::registry::Publisher;
+use live_origin::registry::{Publisher, PublisherSource};
 use media_model::{Fault, FaultKind, info::MediaInfo};
 use media_sandbox::{Program, Workspace};
 use media_steps::{Source, StepWork};
@@ -56,7 +56,7 @@ impl<'a> Watermarker<'a> {
             let mut worker = workspace.spawn(&self.program(&head, &workspace).await?)?;
             // To viewers the next worker is an encoder that has reconnected.
             drop(last.take());
-            let publisher = last.insert(self.publish().await?);
+            let publisher = last.insert(self.publish().await?.with_source(PublisherSource::TASK));
             let output = worker.take_stdout();
             tokio::try_join!(inputs.run(worker, &head, |_| {}), pass_on(output, publisher))?;
         }

@@ -5,7 +5,10 @@ use std::{fmt, net::IpAddr};
 use axum::http::{header, request::Parts};
 use futures_util::future::BoxFuture;
 use platform_http::client_address;
-use proto::id::{NodeId, StreamName};
+use proto::{
+    error::ErrorCode,
+    id::{NodeId, StreamName},
+};
 use tokio::sync::mpsc;
 
 use crate::node_api::{NodeError, ViewerMessage};
@@ -15,8 +18,21 @@ pub trait Origin: fmt::Debug + Send + Sync {
     /// The signed playback query of a stream, without `?`; empty if playback is public.
     fn sign(&self, stream: &StreamName, now_s: u64) -> String;
 
-    /// Whether a client may play a stream: the same check as at its playback endpoints.
+    /// Whether the access rules let a client play a stream. Bans and the back end are not asked.
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool;
+
+    /// The stream that a client gets when it plays this one: the same admission as for HLS.
+    ///
+    /// # Errors
+    /// The access rules, a ban or the back end refuse it.
+    fn admit_viewer<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        watcher: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<StreamName, NodeError>> {
+        let admitted = self.admits(stream, watcher).then(|| stream.clone());
+        Box::pin(async { admitted.ok_or_else(|| ErrorCode::StreamDenied.into()) })
+    }
 
     /// Whether a client may use a name as its own, to publish and to play: it has the name's push
     /// signature, or both are open.
@@ -40,11 +56,20 @@ pub trait Origin: fmt::Debug + Send + Sync {
     /// Every stream that is there, here or at another node.
     fn streams(&self) -> Vec<Stream>;
 
-    /// Adds a WebRTC viewer that [`Self::admits`] accepted. Dropping the queue removes it.
+    /// The viewers of a stream on all nodes: by RTMP, FLV, HLS and WHEP.
+    fn cluster_viewers(&self, _stream: &StreamName) -> [u32; 4] {
+        [0; 4]
+    }
+
+    /// Admits and adds a WebRTC viewer. Dropping the queue removes it.
     ///
     /// # Errors
-    /// The stream is unknown or has ended, or there are too many viewers.
-    fn watch(&self, stream: &StreamName) -> Result<mpsc::Sender<ViewerMessage>, NodeError>;
+    /// The client is refused, the stream is unknown or has ended, or there are too many viewers.
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        who: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
 
     /// Claims a stream for a WebRTC publisher. Dropping the queue ends the stream.
     ///

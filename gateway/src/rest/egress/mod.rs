@@ -2,13 +2,14 @@
 //! tokens.
 //!
 //! The path without an id addresses the room's newest egress. `spec` converts the egress spec,
-//! `recording` its recording settings, `images` its logo and background. `mixes` serves the
-//! egresses that mix live streams.
+//! `recording` its recording settings, `images` its logo and background; `streams` describes
+//! streams. `mixes` serves the egresses that mix live streams.
 
 mod images;
 mod mixes;
 mod recording;
 mod spec;
+mod streams;
 #[cfg(test)]
 mod tests;
 
@@ -21,7 +22,7 @@ use axum::{
 use im_core::wire::{normalise, pb};
 use platform_http::{
     Error, idempotency,
-    rest::{Endpoints, Operation, encode, idempotency_key, query_of, respond},
+    rest::{Endpoints, Operation, encode, idempotency_key, respond},
 };
 use proto::{
     egress::{Egress, EgressSpec, command::StreamNaming},
@@ -83,15 +84,6 @@ const STOP: Operation = Operation::new(
     "Bypass",
     "Stops an egress. Its URLs stay reserved for an hour.",
 );
-const LIST_STREAMS: Operation = Operation {
-    query: &["room"],
-    ..Operation::new(
-        ("GET", "/v1/streams"),
-        None,
-        "Lives",
-        "Lists streams: egresses, and streams published to any node.",
-    )
-};
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
     mixes::endpoints(endpoints)
@@ -102,7 +94,6 @@ pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<Gateway
         .route(STOP_NEWEST, stop)
         .route(CHANGE, change)
         .route(STOP, stop)
-        .route(LIST_STREAMS, list_streams)
 }
 
 #[derive(Deserialize)]
@@ -225,48 +216,4 @@ fn version(headers: &HeaderMap) -> Result<Option<u32>, Error> {
     }
     let number = tag.trim_matches('"').parse();
     number.map(Some).map_err(|_| Error::Malformed("If-Match is not an egress version"))
-}
-
-async fn list_streams(
-    State(api): State<GatewayState>,
-    request: RestRequest,
-) -> Result<Json<pb::Lives>, Error> {
-    let RestRequest { caller, parts, .. } = request;
-    let pairs = query_of(parts.uri.query(), &["room"])?;
-    let room = pairs.into_iter().find(|(name, _)| name == "room").map(|(_, room)| room.into());
-    // A token for one room shows that room alone.
-    let room = room.or_else(|| caller.grant.room.clone());
-    match &room {
-        Some(room) => caller.require_egress(room)?,
-        None if caller.grant.room_record => {}
-        None => return Err(Error::GrantMissing("roomRecord")),
-    }
-    let egresses = api.egresses(room.as_ref());
-    let origin = api.config.live.origin.as_ref();
-    let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
-    let mut lives: Vec<pb::LiveStream> =
-        egresses.iter().filter(|egress| egress.runs()).map(spec::live).collect();
-    for stream in streams {
-        let viewers = u32::try_from(stream.viewers).unwrap_or(u32::MAX);
-        let name = stream.name.as_str();
-        match lives.iter_mut().find(|live| live.stream == name) {
-            Some(live) => (live.viewers, live.faults) = (viewers, stream.faults),
-            // A token for one room must not reveal other streams.
-            None if room.is_none() => lives.push(pb::LiveStream {
-                stream: name.to_owned(),
-                live: stream.live,
-                viewers,
-                node: Some(stream.node.0.into()),
-                pull: stream.pull.map(spec::pull),
-                faults: stream.faults,
-                ..pb::LiveStream::default()
-            }),
-            None => {}
-        }
-    }
-    for live in &mut lives {
-        let playback = api.playback(&parts.headers, &live.stream.as_str().into());
-        live.playback = Some(spec::playback(playback));
-    }
-    Ok(Json(pb::Lives { lives }))
 }

@@ -9,7 +9,7 @@ use std::{
 };
 
 use live_core::media::{Frame, Unit};
-use proto::id::StreamName;
+use proto::{id::StreamName, time::Instant};
 
 use super::{
     StreamRegistry,
@@ -25,6 +25,8 @@ pub struct Publisher {
     pub(super) stream: Arc<Stream>,
     pub(super) ticket: usize,
     pub(super) ended: bool,
+    /// The end of the lifetime that the back end allowed.
+    pub(super) ends_at: Option<Instant>,
     /// Media has arrived and its codecs were logged.
     pub(super) is_coded: AtomicBool,
     /// Set for a pull from another node; held until drop.
@@ -32,8 +34,10 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    /// Publishes a unit. Never blocks. `false`: another publisher has taken the stream over.
+    /// Publishes a unit. Never blocks. `false`: it has lost the stream, and
+    /// [`Self::eviction`] says why.
     pub fn push(&self, unit: Unit) -> bool {
+        self.enforce_lifetime();
         let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
             return false;

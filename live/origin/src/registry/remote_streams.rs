@@ -91,7 +91,8 @@ impl StreamRegistry {
     }
 
     /// The other node that announces a stream.
-    pub(super) fn announced_by(&self, name: &StreamName) -> Option<NodeId> {
+    #[must_use]
+    pub fn announced_by(&self, name: &StreamName) -> Option<NodeId> {
         self.shared.remote.read().streams.get(name).copied()
     }
 

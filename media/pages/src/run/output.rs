@@ -8,7 +8,7 @@ use live_core::{
 };
 use live_origin::{
     Dialer, StreamRegistry,
-    registry::Publisher,
+    registry::{Publisher, PublisherSource},
     rtmp::{Push, PushGuard, PushState, Pusher},
 };
 use media_model::{Fault, FaultKind};
@@ -111,7 +111,7 @@ impl Output {
                     for config in self.configs.iter().flatten() {
                         publisher.push(config.clone());
                     }
-                    self.publisher = Some(publisher);
+                    self.publisher = Some(publisher.with_source(PublisherSource::PAGE));
                 }
                 Err(error) => {
                     tracing::warn!(stream = %self.stream, %error, "the page is recorded, but not live");

@@ -1,0 +1,61 @@
+//! Questions between nodes about an encoder. The session of a stream with a failover shows the
+//! encoder that is on air, which may send to another node than the switcher's.
+
+use std::time::Duration;
+
+use live_origin::{StreamRegistry, registry::PublisherSource};
+use mesh::{Channel, LinkError, Mesh, NodeStream};
+use proto::id::{NodeId, StreamName};
+use state_machine::stream_sessions::Source;
+use tokio::{sync::mpsc, time::timeout};
+
+/// A report is held up at most this long for an answer.
+const ANSWERS_WITHIN: Duration = Duration::from_millis(500);
+
+/// Finds the encoders of all nodes.
+pub(super) struct Encoders {
+    mesh: Mesh,
+    registry: StreamRegistry,
+}
+
+impl Encoders {
+    /// Also answers the other nodes.
+    pub(super) fn start(mesh: &Mesh, registry: &StreamRegistry) -> Self {
+        tokio::spawn(serve(mesh.incoming_streams(Channel::Encoders), registry.clone()));
+        Self { mesh: mesh.clone(), registry: registry.clone() }
+    }
+
+    /// `None`: the name has no encoder, or its node does not answer promptly.
+    pub(super) async fn source_of(&self, name: &StreamName) -> Option<Source> {
+        if let Some(source) = self.registry.source_of(name) {
+            return Some(to_stored(source));
+        }
+
+        let node = self.registry.announced_by(name)?;
+        let asking = async {
+            let mut line = self.mesh.open_stream(node, Channel::Encoders).await.ok()?;
+            line.send(name).await.ok()?;
+            line.receive::<Option<Source>>().await.ok().flatten().flatten()
+        };
+        timeout(ANSWERS_WITHIN, asking).await.ok().flatten()
+    }
+}
+
+pub(super) fn to_stored(source: PublisherSource) -> Source {
+    Source {
+        protocol: source.protocol.into(),
+        address: source.address.map_or_else(String::new, |it| it.to_canonical().to_string()),
+        query: source.query,
+    }
+}
+
+async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, registry: StreamRegistry) {
+    while let Some((_, line)) = lines.recv().await {
+        tokio::spawn(answer(line, registry.clone()));
+    }
+}
+
+async fn answer(mut line: NodeStream, registry: StreamRegistry) -> Result<(), LinkError> {
+    let Some(name) = line.receive::<StreamName>().await? else { return Ok(()) };
+    line.send(&registry.source_of(&name).map(to_stored)).await
+}

@@ -1,0 +1,225 @@
+//! Reports this node's publishers to the log, which makes sessions and webhooks of them.
+//!
+//! Events wait in the registry's queue while a report is in flight, and go together in the next. So
+//! publishing never waits for the log, and a thousand encoders that reconnect at once cost a few
+//! entries.
+//!
+//! Codemap: `encoders` the encoder behind a failover's input, on any node.
+
+mod encoders;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use live_core::{failover, gop_cache::SILENT_FOR_MAX};
+use live_origin::{
+    StreamRegistry,
+    registry::{Eviction, PublisherChange, PublisherEvent, PublisherEvents, PublisherStatus},
+};
+use mesh::Mesh;
+use platform_log::{LogClient, Subscription, Update};
+use proto::{id::StreamName, level::Level};
+use state_machine::stream_sessions::{
+    Change, ChangeKind, Command, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessions, Vacancy,
+    Video,
+};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+use self::encoders::Encoders;
+use crate::{mint, viewers};
+
+/// Most changes of one report, which is then at most 330 KB.
+const CHANGES_MAX: usize = 256;
+/// Between two reports, however fast encoders come and go.
+const REPORT_GAP_MIN: Duration = Duration::from_millis(50);
+/// Back-off after the log has refused a report.
+const RETRY_AFTER: Duration = Duration::from_millis(250);
+/// How long a stopping node waits for the log.
+const STOP_WITHIN: Duration = Duration::from_secs(1);
+/// Interval for looking for silent publishers, and for peaks of viewers.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
+
+/// This node's reports of its publishers and its viewers.
+pub(crate) struct StreamReports {
+    tasks: TaskTracker,
+    stop: CancellationToken,
+}
+
+impl StreamReports {
+    /// They begin with the level that has sessions.
+    pub(crate) fn start(log: &LogClient, mesh: &Mesh, registry: &StreamRegistry) -> Self {
+        let tasks = TaskTracker::new();
+        let stop = CancellationToken::new();
+        let encoders = Encoders::start(mesh, registry);
+
+        tasks.spawn(run(log.clone(), registry.clone(), encoders, stop.clone()));
+        tasks.spawn(viewers::count(log.clone(), mesh.clone(), registry.clone(), stop.clone()));
+        tasks.close();
+        Self { tasks, stop }
+    }
+
+    /// Reports what is left, and waits a moment for the log.
+    pub(crate) async fn stop(&self) {
+        self.stop.cancel();
+        if timeout(STOP_WITHIN, self.tasks.wait()).await.is_err() {
+            tracing::warn!("the last events and viewers of streams did not reach the log");
+        }
+    }
+}
+
+async fn run(
+    log: LogClient,
+    registry: StreamRegistry,
+    encoders: Encoders,
+    stop: CancellationToken,
+) {
+    if stop.run_until_cancelled(log.until_level(Level::STORE)).await.is_none() {
+        return;
+    }
+    let Some(events) = registry.subscribe_publishers() else { return };
+
+    let watching = stop.run_until_cancelled(watch_publishers(&registry, log.subscribe()));
+    let id = mint::first_report_id(log.node());
+    let reporter = SessionReporter { log, registry: registry.clone(), encoders, events, id };
+    tokio::join!(watching, reporter.run(&stop));
+}
+
+/// Causes the events that no publisher causes by itself. Never ends.
+async fn watch_publishers(registry: &StreamRegistry, mut updates: Subscription<StreamSessions>) {
+    let mut checks = interval(CHECK_EVERY);
+    checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            _ = checks.tick() => registry.check_publishers(),
+            update = updates.next() => match update {
+                Update::Events { events, .. } => {
+                    for Vacancy(stream) in events {
+                        registry.repeat_publisher(&stream);
+                    }
+                }
+                Update::Gap => registry.repeat_publishers(),
+            },
+        }
+    }
+}
+
+struct SessionReporter {
+    log: LogClient,
+    registry: StreamRegistry,
+    encoders: Encoders,
+    events: PublisherEvents,
+    /// Of the next report.
+    id: ReportId,
+}
+
+impl SessionReporter {
+    async fn run(mut self, stop: &CancellationToken) {
+        // The first report says that the publishers of this node's last run are gone.
+        if stop.run_until_cancelled(self.report(Vec::new())).await.is_none() {
+            return;
+        }
+
+        while !stop.is_cancelled() || !self.events.is_empty() {
+            let events = tokio::select! {
+                biased;
+                events = self.events.next_batch(CHANGES_MAX) => events,
+                () = stop.cancelled() => break,
+                () = sleep(REPORT_EVERY) => Vec::new(),
+            };
+            if self.events.take_overflow() {
+                self.start_over().await;
+            } else if !events.is_empty() || self.has_publishers() {
+                self.report(events).await;
+            }
+            let _ = timeout(REPORT_GAP_MIN, stop.cancelled()).await;
+        }
+
+        // A single node has no leader that would notice its stop.
+        if self.has_publishers() {
+            let _ = self.log.submit::<StreamSessions>(&Command::LoseNode(self.id.node)).await;
+        }
+    }
+
+    fn has_publishers(&self) -> bool {
+        !self.registry.published().is_empty()
+    }
+
+    /// After a loss of events: interrupts this node's sessions, and resumes those that are live.
+    async fn start_over(&mut self) {
+        while !self.events.is_empty() {
+            self.events.next_batch(CHANGES_MAX).await;
+        }
+        self.id = mint::first_report_id(self.id.node);
+        self.registry.repeat_publishers();
+        self.report(Vec::new()).await;
+    }
+
+    /// Ends when the log has applied the events.
+    async fn report(&mut self, events: Vec<PublisherEvent>) {
+        let changes = join_all(events.into_iter().map(|event| self.change_of(event))).await;
+
+        loop {
+            // The ages grow with each attempt.
+            let aged = |(at, change): &(Instant, Change)| {
+                let waited_ms = u64::try_from(at.elapsed().as_millis()).unwrap_or(0);
+                Change { age_ms: change.age_ms + waited_ms, ..change.clone() }
+            };
+            let report =
+                Command::Report { id: self.id, changes: changes.iter().map(aged).collect() };
+            if self.log.submit::<StreamSessions>(&report).await.is_ok() {
+                break;
+            }
+            sleep(RETRY_AFTER).await;
+        }
+        self.id.sequence += 1;
+    }
+
+    /// The change as it was at the time of its event, with that time.
+    async fn change_of(&self, event: PublisherEvent) -> (Instant, Change) {
+        let PublisherEvent { stream, at, peak_viewers, change } = event;
+        let age = if change == PublisherChange::Silent { SILENT_FOR_MAX } else { Duration::ZERO };
+        let kind = match change {
+            PublisherChange::Live(status) => ChangeKind::Live(self.feed_of(&stream, status).await),
+            PublisherChange::Silent => ChangeKind::Silent,
+            PublisherChange::Lost => ChangeKind::Lost,
+            PublisherChange::Stopped => ChangeKind::Ended(EndReason::Stopped),
+            PublisherChange::Evicted(eviction) => after_eviction(eviction),
+        };
+        (at, Change { stream, age_ms: age.as_secs() * 1_000, peak_viewers, kind })
+    }
+
+    async fn feed_of(&self, stream: &StreamName, status: PublisherStatus) -> Feed {
+        let source = match status.on_air {
+            Some(failover::Source::Input(input)) => {
+                self.encoders.source_of(&input.of_stream(stream.as_str())).await
+            }
+            Some(failover::Source::Slate) | None => status.source.map(encoders::to_stored),
+        };
+        let video = status.video.map(|(codec, width, height)| Video {
+            codec: codec.name().into(),
+            width,
+            height,
+        });
+
+        Feed {
+            source,
+            input: status.on_air.map(|on_air| on_air.name().into()),
+            video,
+            audio: status.audio.map(|codec| codec.name().into()),
+        }
+    }
+}
+
+const fn after_eviction(eviction: Eviction) -> ChangeKind {
+    match eviction {
+        // Viewers wait for the next publisher.
+        Eviction::Replaced | Eviction::NodeLeaving => ChangeKind::Lost,
+        Eviction::Disconnected => ChangeKind::Ended(EndReason::Disconnected),
+        Eviction::Banned => ChangeKind::Ended(EndReason::Banned),
+        Eviction::LifetimeOver => ChangeKind::Ended(EndReason::LifetimeOver),
+        Eviction::KeyRemoved => ChangeKind::Ended(EndReason::KeyRemoved),
+    }
+}

@@ -1,0 +1,62 @@
+//! Tests of the reports of publishers, with a log in memory.
+
+use mesh::{MemoryNetwork, Mesh};
+use proto::{id::NodeId, level::Level};
+use state_machine::stream_sessions::{Session, SessionState, session};
+
+use super::{Command, EndReason, LogClient, StreamRegistry, StreamReports, StreamSessions};
+use crate::testing::{memory_log, new_registry, send_as_pull, until};
+
+fn start_node(log: &LogClient) -> (StreamRegistry, StreamReports) {
+    let mesh = Mesh::in_memory(&MemoryNetwork::default(), NodeId(1));
+    let registry = new_registry();
+    let reports = StreamReports::start(log, &mesh, &registry);
+    (registry, reports)
+}
+
+fn show(log: &LogClient) -> Option<Session> {
+    let mut found = None;
+    log.view(&mut |rows| found = session(rows, "show")).unwrap();
+    found
+}
+
+async fn until_live(log: &LogClient) -> Session {
+    until("it is live", || show(log).is_some_and(|it| it.state == SessionState::Live)).await;
+    show(log).unwrap()
+}
+
+#[tokio::test]
+async fn a_stream_from_before_the_upgrade_gets_its_session_with_the_level() {
+    let (memory, log) = memory_log();
+    memory.set_level(Level::LIBRARY);
+    let (registry, _) = start_node(&log);
+    let _sending = send_as_pull(&registry, "show");
+    registry.read_as(&"show".into()).unwrap().next().await.unwrap();
+    assert_eq!(show(&log), None);
+
+    memory.set_level(Level::STORE);
+    assert_eq!(until_live(&log).await.feed.source.unwrap().protocol, "pull");
+}
+
+#[tokio::test]
+async fn a_node_that_was_taken_for_lost_resumes_its_sessions() {
+    let (_, log) = memory_log();
+    let (registry, _) = start_node(&log);
+    let _sending = send_as_pull(&registry, "show");
+    let before = until_live(&log).await;
+
+    log.submit::<StreamSessions>(&Command::LoseNode(NodeId(1))).await.unwrap();
+    assert_eq!(until_live(&log).await.id, before.id);
+}
+
+#[tokio::test]
+async fn a_node_that_stops_interrupts_its_sessions() {
+    let (_, log) = memory_log();
+    let (registry, reports) = start_node(&log);
+    let _sending = send_as_pull(&registry, "show");
+    until_live(&log).await;
+
+    reports.stop().await;
+    let state = show(&log).unwrap().state;
+    assert!(matches!(state, SessionState::Interrupted { reason: EndReason::NodeLost, .. }));
+}
