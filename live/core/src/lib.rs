@@ -7,13 +7,13 @@
 //! refer to them. Every input is converted to units, and every output is built from them.
 //!
 //! Codemap: [`media`] units, frames, time; [`worker_protocol`] messages between node and mixer;
-//! [`h264`], [`hevc`], [`aac`] codec headers; `ingest` normalisation of published units; [`amf`],
-//! [`rtmp`], [`flv`] the RTMP family; [`srt`] SRT ingest; [`ts`] MPEG-TS; [`mp4`], [`hls`] segments
-//! and playlists; [`record`] contents and names of recordings; [`url_signing`] access control;
-//! [`rtp`] jitter buffer, depacketizer and packetizer; [`rtsp`] timing of camera frames; [`mix`]
-//! layout and audio mixing; [`passthrough`] egress of one participant without transcoding;
-//! [`gop_cache`] recent frames for new viewers; [`failover`] backup encoders and slates; [`utc`]
-//! dates.
+//! [`h264`], [`hevc`], [`aac`], [`mpeg_audio`] codec headers; `ingest` normalisation of published
+//! units; [`amf`], [`rtmp`], [`flv`] the RTMP family; [`srt`] SRT ingest; [`ts`] MPEG-TS; [`mp4`],
+//! [`hls`] segments and playlists; [`record`] contents and names of recordings; [`url_signing`]
+//! access control; [`rtp`] jitter buffer, depacketizer and packetizer; [`rtsp`] timing of camera
+//! frames; [`mix`] layout and audio mixing; [`passthrough`] egress of one participant without
+//! transcoding; [`gop_cache`] recent frames for new viewers; [`failover`] backup encoders and
+//! slates; [`utc`] dates.
 
 pub mod aac;
 pub mod amf;
@@ -27,6 +27,7 @@ mod ingest;
 pub mod media;
 pub mod mix;
 pub mod mp4;
+pub mod mpeg_audio;
 pub mod passthrough;
 mod player_audio;
 pub mod record;

@@ -1,6 +1,6 @@
 //! The service as a node sees it: its start, its endpoints and its stop.
 
-use std::{io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{io, net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
 use axum::{Router, middleware};
 use futures_util::future::join_all;
@@ -9,6 +9,7 @@ use live_origin::{
     Hls, StreamRegistry, hls, http,
     record::{self, DiskReserve, Recordings},
     registry, rtmp,
+    supervisor::TranscoderPool,
 };
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
@@ -113,7 +114,9 @@ impl LiveService {
         let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
-        let (registry, hls) = start_streams(settings.streams, settings.hls, &mesh, &webhooks);
+        let worker = egress::worker(&settings.worker);
+        let (registry, hls) =
+            start_streams(settings.streams, settings.hls, worker.as_deref(), &mesh, &webhooks);
         control::start(&log, &registry).await;
 
         let reports = Reporter::start(&log);
@@ -124,7 +127,6 @@ impl LiveService {
         let (file_reports, events) =
             FileReports::start(&log, webhooks.clone(), reports.clone(), place, has_s3);
         let recordings = open_recordings(&registry, config, &store, &catalog, events).await?;
-        let worker = egress::worker(&settings.worker);
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
         let jobs = RecordingJobs::open(&log, &registry, &recordings, thumbnailer, &data);
         let jobs = jobs.map_err(doing("reading recording.json"))?;
@@ -132,7 +134,9 @@ impl LiveService {
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 
-        let (has_worker, transcoders) = (worker.is_some(), Transcoders::new(worker.clone()));
+        let has_worker = worker.is_some();
+        let transcoders =
+            Transcoders::new(worker.as_deref()).with_whep_limit(settings.whep_transcoders);
         let guard =
             TargetGuard { allows_private: Reloadable::new(settings.egress_private_networks) };
         let context = EgressContext::new(
@@ -295,10 +299,12 @@ async fn listen(address: SocketAddr) -> Result<TcpListener, StartError> {
 fn start_streams(
     streams: registry::Config,
     hls: hls::Config,
+    worker: Option<&Path>,
     mesh: &Mesh,
     webhooks: &Webhooks,
 ) -> (StreamRegistry, Hls) {
-    let streams = registry::Config { key_digest: stream_keys::digest, ..streams };
+    let aac_transcoders = TranscoderPool::new(worker, registry::AAC_TRANSCODERS_MAX);
+    let streams = registry::Config { key_digest: stream_keys::digest, aac_transcoders, ..streams };
     let registry = StreamRegistry::new(streams);
     let hls = Hls::new(registry.clone(), hls);
     tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));

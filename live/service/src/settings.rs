@@ -25,6 +25,8 @@ pub struct Settings {
     pub rtmp: SocketAddr,
     /// Most RTMP connections from one address; 0: no limit.
     pub rtmp_per_address: usize,
+    /// Most streams whose video is transcoded for WHEP viewers; `None`: one for each core.
+    pub whep_transcoders: Option<usize>,
     /// Whether this node pulls from its own machine and from private networks.
     pub pull_private_networks: bool,
     /// Whether egresses push to them.

@@ -240,6 +240,10 @@ pub(crate) struct Live {
     /// The most SRT connections from one IPv4 address or IPv6 /64. One that was rejected or has
     /// ended counts for three more seconds. 0 means no limit.
     pub(crate) srt_per_address: usize,
+    /// The most streams whose video this node transcodes for WHEP viewers at once, because it has
+    /// B-frames or is neither H.264 nor VP8. The default is one for each core, and 0 transcodes
+    /// none.
+    pub(crate) whep_transcoders: Option<usize>,
     /// How many seconds HLS viewers can go back, from 10 to 3600. The window is held in memory for
     /// each stream that has HLS viewers.
     pub(crate) hls_window_s: u64,
@@ -439,6 +443,7 @@ impl Default for Live {
             srt_port: None,
             srt_passphrase: SecretText::default(),
             srt_per_address: 100,
+            whep_transcoders: None,
             hls_window_s: 60,
             hls_unwatched_s: 0,
             pull_private_networks: false,

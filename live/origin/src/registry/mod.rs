@@ -8,7 +8,8 @@
 //! `access` signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one
 //! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
 //! `bans`; `eviction` and `seats` disconnecting publishers and viewers;
-//! `events` what publishers do; `audience` viewers by protocol, of all nodes.
+//! `events` what publishers do; `audience` viewers by protocol, of all nodes;
+//! `legacy_audio` G.711, MP3 and MP2 to AAC.
 
 mod access;
 mod admission;
@@ -18,6 +19,7 @@ mod claims;
 mod events;
 mod eviction;
 mod hls_answers;
+mod legacy_audio;
 mod publisher;
 mod remote_streams;
 mod seats;
@@ -58,12 +60,13 @@ pub use self::{
     claims::{Claim, RemotePublishers},
     events::{PublisherChange, PublisherEvent, PublisherEvents, PublisherSource, PublisherStatus},
     eviction::Eviction,
+    legacy_audio::AAC_TRANSCODERS_MAX,
     publisher::Publisher,
     remote_streams::RemotePull,
     stream::{FaultStage, StreamFault},
     viewer::{FrameReader, Viewer},
 };
-use crate::clock::Clock;
+use crate::{clock::Clock, supervisor::TranscoderPool};
 
 /// Most faults that wait for a subscriber; beyond it the subscriber misses the oldest.
 const FAULTS_MAX: usize = 1_024;
@@ -87,6 +90,8 @@ pub struct Config {
     pub hls_viewer_timeout: Duration,
     /// Turns an encoder's stream key into the form that [`StreamRegistry::set_keys`] is given.
     pub key_digest: fn(&str) -> String,
+    /// What transcodes G.711, MP3 and MP2.
+    pub aac_transcoders: TranscoderPool,
 }
 
 impl Default for Config {
@@ -101,6 +106,7 @@ impl Default for Config {
             write_timeout: Duration::from_secs(10),
             hls_viewer_timeout: Duration::from_secs(10),
             key_digest: str::to_owned,
+            aac_transcoders: TranscoderPool::default(),
         }
     }
 }
@@ -307,7 +313,16 @@ impl StreamRegistry {
         }
         self.notify_change();
         let (registry, is_coded) = (self.clone(), AtomicBool::new(false));
-        Publisher { registry, stream, ticket, ended: false, ends_at: None, is_coded, _place: place }
+        Publisher {
+            registry,
+            stream,
+            ticket,
+            ended: false,
+            ends_at: None,
+            is_coded,
+            aac: OnceLock::new(),
+            _place: place,
+        }
     }
 
     /// Begins to watch a stream for a viewer that the caller has already authorised.
