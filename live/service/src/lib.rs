@@ -9,7 +9,8 @@
 //! `whep` WebRTC viewers and publishers; `control` disconnecting and bans; `streams` the gateway's
 //! view; `faults` webhooks for lost media. Below them: `live_to_rtp`; `reporter` ordered reports to
 //! the log; `saved_jobs` jobs that a file holds at level 0; `request` checks of HTTP requests;
-//! `mint` randomness.
+//! `mint` randomness. `sessions`
+//! reports publishers to the log, and `viewers` counts over the cluster.
 
 mod buckets;
 pub mod control;
@@ -26,10 +27,12 @@ mod reporter;
 mod request;
 mod saved_jobs;
 mod service;
+mod sessions;
 mod settings;
 mod streams;
 #[cfg(test)]
 mod testing;
+mod viewers;
 mod whep;
 
 pub use self::{

@@ -37,6 +37,7 @@ use crate::{
     remote_streams,
     reporter::Reporter,
     request,
+    sessions::StreamReports,
     streams::Streams,
     whep::Whep,
 };
@@ -99,6 +100,7 @@ pub struct LiveService {
     catalog: Arc<ClusterCatalog>,
     file_reports: FileReports,
     reports: Reporter<Egresses>,
+    stream_reports: StreamReports,
 }
 
 impl LiveService {
@@ -120,6 +122,7 @@ impl LiveService {
         control::start(&log, &registry).await;
 
         let reports = Reporter::start(&log);
+        let stream_reports = StreamReports::start(&log, &mesh, &registry);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
         let place = Arc::new(PublicAddress::new(settings.public_url, parts.member_url));
         let has_s3 = config.store.is_some();
@@ -182,6 +185,7 @@ impl LiveService {
             catalog,
             file_reports,
             reports,
+            stream_reports,
         };
         Ok((service, rest))
     }
@@ -284,7 +288,7 @@ impl LiveService {
         }
         self.catalog.stop();
         self.file_reports.flush().await;
-        self.reports.flush().await;
+        tokio::join!(self.reports.flush(), self.stream_reports.stop());
     }
 }
 
