@@ -9,7 +9,7 @@ import { until } from "../../../harness/wait.mjs";
 const LOG_LINES_MAX = 500;
 
 /** A program whose end and words can be waited for. */
-class Tool {
+export class Tool {
   constructor(program, args) {
     this.script = program;
     this.log = [];
