@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use live_core::media::Unit;
+use live_core::media::{Demuxed, Unit};
 use live_origin::{Dialer, rtsp::Player};
 use tokio::{
     io::{AsyncWriteExt as _, copy, sink},
@@ -33,8 +33,8 @@ pub fn camera(data: &[u8]) {
 async fn play(url: &str, at: std::net::SocketAddr) {
     let url = url.parse().expect("an address");
     let Ok(mut player) = Player::open(&DIALER, &url, &[at]).await else { return };
-    while let Ok(Some(unit)) = player.next().await {
-        if let Unit::Frame(frame) = unit {
+    while let Ok(Some(demuxed)) = player.next().await {
+        if let Demuxed::Unit(Unit::Frame(frame)) = demuxed {
             assert!(frame.dts <= frame.pts, "shown before it is decoded");
         }
     }

@@ -193,6 +193,15 @@ pub struct PcmFormat {
 impl PcmFormat {
     /// 8 kHz and one channel: G.711 unless its container says otherwise.
     pub const TELEPHONE: Self = Self { rate_hz: 8_000, channels: 1 };
+
+    /// A format that is transcoded: 8 to 48 kHz, with one or two channels.
+    #[must_use]
+    pub const fn new(rate_hz: u32, channels: u8) -> Option<Self> {
+        match (rate_hz, channels) {
+            (8_000..=48_000, 1..=2) => Some(Self { rate_hz, channels }),
+            _ => None,
+        }
+    }
 }
 
 /// Audio that must be transcoded to AAC before it becomes part of a stream.

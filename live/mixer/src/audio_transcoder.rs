@@ -10,12 +10,7 @@ use std::{
 
 use anyhow::{Context as _, bail};
 use bytes::BytesMut;
-use ffmpeg_next::{
-    ChannelLayout, Dictionary, Packet, codec, decoder,
-    frame::Audio as Block,
-    software::resampling,
-    util::format::{Sample as Format, sample::Type},
-};
+use ffmpeg_next::{Dictionary, Packet, codec, decoder, frame::Audio as Block};
 use live_core::{
     aac,
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
@@ -23,6 +18,8 @@ use live_core::{
     worker_protocol::{self, FromMixer},
 };
 use proto::media::MediaKind;
+
+use crate::resample::Resampler;
 
 /// How much is read at once.
 const READ_BYTES: usize = 64 * 1024;
@@ -35,8 +32,6 @@ const OPUS_RATE: i32 = 96_000;
 /// Times of publishers are whole milliseconds and jump about: only beyond this does audio follow
 /// them, in samples.
 const DRIFT_MAX: u64 = 4_800;
-/// The resampler may hand out this many samples more than its rate says.
-const RESAMPLED_EXTRA: usize = 256;
 
 /// Transcodes until the input ends.
 ///
@@ -74,7 +69,7 @@ struct AudioTranscoder {
     record: bytes::Bytes,
     decoder: decoder::Audio,
     decoded: Block,
-    resampler: Option<resampling::Context>,
+    resampler: Resampler,
     encoder: opus::Encoder,
     /// Where the first waiting sample lies on the timeline.
     first: u64,
@@ -94,7 +89,7 @@ impl AudioTranscoder {
             record: config.record.clone(),
             decoder: decoder.audio()?,
             decoded: Block::empty(),
-            resampler: None,
+            resampler: Resampler::default(),
             encoder,
             first: 0,
             waiting: VecDeque::new(),
@@ -113,7 +108,7 @@ impl AudioTranscoder {
         }
         self.place(frame.pts.as_ticks(RATE_HZ));
         while self.decoder.receive_frame(&mut self.decoded).is_ok() {
-            self.resample()?;
+            self.resampler.run(&self.decoded, &mut self.waiting)?;
         }
         while self.waiting.len() >= OPUS_SAMPLES {
             let samples: Vec<Sample> = self.waiting.drain(..OPUS_SAMPLES).collect();
@@ -134,28 +129,5 @@ impl AudioTranscoder {
             self.waiting.clear();
             self.first = at;
         }
-    }
-
-    fn resample(&mut self) -> anyhow::Result<()> {
-        let (format, layout) = (self.decoded.format(), self.decoded.channel_layout());
-        let rate = self.decoded.rate();
-        let known = self.resampler.as_ref().map(resampling::Context::input);
-        let is_same = known.is_some_and(|known| {
-            (known.format, known.channel_layout, known.rate) == (format, layout, rate)
-        });
-        let to = (Format::F32(Type::Packed), ChannelLayout::STEREO);
-        if !is_same {
-            let fresh = resampling::Context::get(format, layout, rate, to.0, to.1, RATE_HZ)?;
-            self.resampler = Some(fresh);
-        }
-        let Some(resampler) = &mut self.resampler else { return Ok(()) };
-        let ratio = (RATE_HZ / rate.max(1)) as usize + 1;
-        let room = self.decoded.samples() * ratio + RESAMPLED_EXTRA;
-        let mut resampled = Block::new(to.0, room, to.1);
-        resampler.run(&self.decoded, &mut resampled)?;
-        if resampled.samples() > 0 {
-            self.waiting.extend(resampled.plane::<f32>(0).as_chunks::<2>().0);
-        }
-        Ok(())
     }
 }

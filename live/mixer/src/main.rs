@@ -8,22 +8,26 @@
 //! Started as `stoa-mixer opus` it transcodes one stream's audio instead, see [`audio_transcoder`];
 //! as `stoa-mixer pictures` its video, see [`video_transcoder`]; as `stoa-mixer still` it makes a
 //! JPEG of one key frame; as `stoa-mixer thumb` thumbnails of an uploaded file, see [`thumbnail`];
-//! as `stoa-mixer mp3` the MP3 file of a recording, see [`mp3_transcoder`].
+//! as `stoa-mixer aac` AAC of a camera's audio, see [`aac_transcoder`]; as `stoa-mixer mp3` the MP3
+//! file of a recording, see [`mp3_transcoder`].
 //!
 //! Before it reads a byte it drops all privileges that it does not need, see [`sandbox`].
 //!
 //! Three threads: one reads, one encodes video, and [`worker`] does the rest by the clock. The
 //! mixing logic is in `live_core::mix`.
 
+mod aac_transcoder;
 mod audio_transcoder;
 mod clock;
 mod compositor;
 mod decode;
 mod encode;
+mod g711;
 mod image;
 mod mp3_transcoder;
 mod overlays;
 mod pipe;
+mod resample;
 mod sandbox;
 mod sei;
 mod text;
@@ -34,6 +38,7 @@ mod worker;
 use std::{io, sync::mpsc, thread};
 
 use anyhow::{Context as _, anyhow};
+use live_core::media::Time;
 
 use self::text::Fonts;
 
@@ -58,6 +63,10 @@ fn main() -> anyhow::Result<()> {
         let out = io::BufWriter::new(io::stdout().lock());
         return mp3_transcoder::run(recording, bits_per_second, out);
     }
+    if mode == "aac" {
+        enter_sandbox()?;
+        return aac_transcoder::run(io::stdin().lock(), io::stdout().lock());
+    }
     // Files can only be opened before entering the sandbox.
     let fonts = Fonts::open();
     enter_sandbox()?;
@@ -70,7 +79,8 @@ fn main() -> anyhow::Result<()> {
     let (out, sent) = pipe::outlet();
     let writer = thread::spawn(move || pipe::write(io::stdout().lock(), &sent));
     if mode == "pictures" {
-        video_transcoder::run(io::stdin().lock(), &out)?;
+        let from_us = std::env::args().nth(2).map_or(Ok(0), |text| text.parse())?;
+        video_transcoder::run(io::stdin().lock(), &out, Time(from_us))?;
     } else {
         let (received, messages) = mpsc::sync_channel(MESSAGES_MAX);
         thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! Video transcoder (`stoa-mixer pictures`): H.264 without frame reordering, for WebRTC.
+//! Video transcoder (`stoa-mixer pictures FROM_US`): H.264 without frame reordering, for WebRTC.
 //!
 //! Reads [`Unit`]s from standard input and writes [`FromMixer::Unit`], on the stream's own
 //! timeline.
@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context as _;
 use bytes::BytesMut;
 use ffmpeg_next::{
-    Dictionary, Packet, codec, decoder,
+    Dictionary, Packet, codec, color, decoder,
     frame::Video as RawFrame,
     software::scaling::{Context, Flags},
     threading,
@@ -40,11 +40,11 @@ const SIDE_MAX: u32 = 1_920;
 /// Bits a second for each pixel: 2 Mbit/s at 720p.
 const BITS_EACH: u64 = 2;
 
-/// Transcodes until the input ends.
+/// Transcodes until the input ends. Frames before `shown_from` are only decoded.
 ///
 /// # Errors
 /// The node uses another protocol or is gone, or a codec cannot be opened.
-pub(crate) fn run(mut from: impl Read, out: &NodeSender) -> anyhow::Result<()> {
+pub(crate) fn run(mut from: impl Read, out: &NodeSender, shown_from: Time) -> anyhow::Result<()> {
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut source: Option<Source> = None;
     let mut canvas: Option<Canvas> = None;
@@ -59,8 +59,15 @@ pub(crate) fn run(mut from: impl Read, out: &NodeSender) -> anyhow::Result<()> {
                 (Unit::Video(config), _) => source = Some(Source::open(&config)?),
                 (Unit::Frame(frame), Some(source)) if frame.kind == MediaKind::Video => {
                     source.take(&frame, &mut |video_frame: &RawFrame, at: Time| {
-                        let known = canvas.take().filter(|known| known.is_for(video_frame));
-                        let known = known.map_or_else(|| Canvas::open(video_frame, out), Ok)?;
+                        if at < shown_from {
+                            return Ok(());
+                        }
+                        // No frame of the old size may follow the new configuration.
+                        if let Some(outdated) = canvas.take_if(|known| !known.is_for(video_frame)) {
+                            outdated.finish()?;
+                        }
+                        let known =
+                            canvas.take().map_or_else(|| Canvas::open(video_frame, out), Ok)?;
                         canvas.insert(known).paint(video_frame, at)
                     })?;
                 }
@@ -210,6 +217,14 @@ fn hevc_sets(record: &[u8]) -> Option<Vec<Vec<u8>>> {
     Some(sets)
 }
 
+/// The matrix of a frame's colours. Scaling keeps it, so the output must name the same one.
+fn colour_space(frame: &RawFrame) -> color::Space {
+    match frame.color_space() {
+        space @ (color::Space::BT709 | color::Space::BT2020NCL) => space,
+        _ => color::Space::SMPTE170M,
+    }
+}
+
 /// Where frames are scaled to, and encoded.
 struct Canvas {
     /// What it is for: format, width and height.
@@ -242,7 +257,7 @@ impl Canvas {
         let size = (to_width.into(), to_height.into());
         let (to, flags) = (Pixel::YUV420P, Flags::BILINEAR);
         let scaler = Context::get(format, width, height, to, size.0, size.1, flags)?;
-        let encoder = VideoEncoder::start(&spec, out.clone())?;
+        let encoder = VideoEncoder::start_in(colour_space(frame), &spec, out.clone())?;
         let from = (format, width, height);
         Ok(Self { from, scaler, encoder, keyframe_at: Time(0), last: None })
     }

@@ -3,12 +3,15 @@
 use bytes::{Buf, BufMut, Bytes};
 
 use super::read::{FlvError, ModEx, one_track, read_mod_ex};
-use crate::media::AudioCodec;
+use crate::media::{AudioCodec, LegacyCodec, PcmFormat};
 
 /// AAC, "44 kHz, 16 bits, stereo": what is written there whatever the audio is.
 const AAC: u8 = 0xAF;
 /// The format that signals that a FourCC follows.
 const ENHANCED: u8 = 9;
+
+/// The FourCC of MP3.
+const MP3: [u8; 4] = *b".mp3";
 
 /// Packet types of Enhanced RTMP.
 const SEQUENCE_START: u8 = 0;
@@ -20,6 +23,17 @@ const MULTITRACK: u8 = 5;
 pub(super) enum AudioTag {
     Config { codec: AudioCodec, record: Bytes },
     Frame { offset_us: u64, data: Bytes },
+    Legacy { codec: LegacyCodec, data: Bytes },
+}
+
+/// The codec with a sound format or FourCC, if it is one that is transcoded. G.711 has `pcm`.
+pub(super) fn legacy_codec(id: u32, pcm: PcmFormat) -> Option<LegacyCodec> {
+    match id {
+        2 | 14 => Some(LegacyCodec::Mpeg),
+        7 => Some(LegacyCodec::Alaw(pcm)),
+        8 => Some(LegacyCodec::Mulaw(pcm)),
+        _ => (id.to_be_bytes() == MP3).then_some(LegacyCodec::Mpeg),
+    }
 }
 
 pub(super) const fn fourcc(codec: AudioCodec) -> [u8; 4] {
@@ -41,8 +55,9 @@ pub(super) fn put_head(out: &mut &mut [u8], codec: AudioCodec, config: bool) {
     }
 }
 
-/// Reads the body of an audio tag. `None`: there is nothing in it for us.
-pub(super) fn read(mut body: Bytes) -> Result<Option<AudioTag>, FlvError> {
+/// Reads the body of an audio tag. `None`: there is nothing in it for us. `pcm` is the format
+/// that the metadata gives G.711: the tag has no code for its sample rate.
+pub(super) fn read(mut body: Bytes, pcm: Option<PcmFormat>) -> Result<Option<AudioTag>, FlvError> {
     if body.is_empty() {
         return Ok(None);
     }
@@ -50,7 +65,12 @@ pub(super) fn read(mut body: Bytes) -> Result<Option<AudioTag>, FlvError> {
     match first >> 4 {
         10 => {}
         ENHANCED => return read_enhanced(body, first & 0xF),
-        other => return Err(FlvError::AudioCodec(other.into())),
+        other => {
+            let of_tag = PcmFormat { channels: 1 + (first & 1), ..PcmFormat::TELEPHONE };
+            let codec = legacy_codec(other.into(), pcm.unwrap_or(of_tag));
+            let codec = codec.ok_or_else(|| FlvError::AudioCodec(other.into()))?;
+            return Ok(Some(AudioTag::Legacy { codec, data: body }));
+        }
     }
     if body.is_empty() {
         return Ok(None);
@@ -73,6 +93,10 @@ fn read_enhanced(mut body: Bytes, packet_type: u8) -> Result<Option<AudioTag>, F
     let codec = match &fourcc {
         b"mp4a" => AudioCodec::Aac,
         b"Opus" => AudioCodec::Opus,
+        &MP3 => {
+            let frames = AudioTag::Legacy { codec: LegacyCodec::Mpeg, data: body };
+            return Ok((packet_type == CODED_FRAMES).then_some(frames));
+        }
         other => return Err(FlvError::AudioCodec(u32::from_be_bytes(*other))),
     };
     Ok(match packet_type {

@@ -4,7 +4,7 @@ use bytes::{Buf, Bytes, BytesMut};
 use proto::media::MediaKind;
 
 use super::{FlvError, Reader, SCRIPT};
-use crate::media::Unit;
+use crate::media::{Demuxed, Unit};
 
 /// Longest tag that is read: a key frame of 4K at 50 Mbit/s is shorter.
 pub const TAG_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -21,30 +21,43 @@ pub struct Demuxer {
 }
 
 impl Demuxer {
-    /// Buffers input. Call [`Self::poll_unit`] until it returns `None` to free the buffer.
+    /// Buffers input. Call [`Self::poll`] until it returns `None` to free the buffer.
     pub fn handle_input(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// The next unit; `None`: more must come first.
+    /// The next unit, for readers that transcode no audio; `None`: more must come first.
+    ///
+    /// # Errors
+    /// As [`Self::poll`].
+    pub fn poll_unit(&mut self) -> Result<Option<Unit>, FlvError> {
+        while let Some(demuxed) = self.poll()? {
+            if let Demuxed::Unit(unit) = demuxed {
+                return Ok(Some(unit));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The next piece; `None`: more must come first.
     ///
     /// # Errors
     /// It is not FLV, or something in it is not supported. Nothing after it can be read.
-    pub fn poll_unit(&mut self) -> Result<Option<Unit>, FlvError> {
+    pub fn poll(&mut self) -> Result<Option<Demuxed>, FlvError> {
         while let Some((tag_type, timestamp, body)) = self.next_tag()? {
             let kind = match tag_type & 0x1F {
                 8 => MediaKind::Audio,
                 9 => MediaKind::Video,
                 SCRIPT => {
-                    if let Some(unit) = self.reader.read_script(&body) {
-                        return Ok(Some(unit));
+                    if let Some(demuxed) = self.reader.read_script(&body) {
+                        return Ok(Some(demuxed));
                     }
                     continue;
                 }
                 _ => continue,
             };
-            if let Some(unit) = self.reader.read(kind, timestamp, body)? {
-                return Ok(Some(unit));
+            if let Some(demuxed) = self.reader.read(kind, timestamp, body)? {
+                return Ok(Some(demuxed));
             }
         }
         Ok(None)

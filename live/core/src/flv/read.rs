@@ -14,7 +14,10 @@ use crate::{
     amf::{self, Value},
     h264,
     ingest::TimestampUnwrapper,
-    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig},
+    media::{
+        AudioCodec, AudioConfig, Demuxed, Frame, LegacyAudio, LegacyCodec, PcmFormat, Time, Unit,
+        VideoCodec, VideoConfig,
+    },
 };
 
 /// A publisher that has sent so many tags of audio that cannot be passed on, and no video, has
@@ -41,7 +44,7 @@ pub enum FlvError {
     #[error("the video codec {0:#x} is not supported: send H.264, HEVC, AV1, VP9 or VP8")]
     VideoCodec(u32),
     /// Unsupported audio codec: an FLV codec id or a FourCC.
-    #[error("the audio codec {0:#x} is not supported: send AAC or Opus")]
+    #[error("the audio codec {0:#x} is not supported: send AAC, Opus, MP3 or G.711")]
     AudioCodec(u32),
     /// The configuration record of a codec cannot be read.
     #[error("malformed codec configuration record")]
@@ -60,6 +63,8 @@ pub struct Reader {
     left_out: Option<(FlvError, u32)>,
     /// What metadata said, for codecs whose records we do not read.
     size: (u32, u32),
+    /// What it said of G.711.
+    pcm: Option<PcmFormat>,
 }
 
 impl Reader {
@@ -75,37 +80,53 @@ impl Reader {
         kind: MediaKind,
         timestamp: u32,
         body: Bytes,
-    ) -> Result<Option<Unit>, FlvError> {
+    ) -> Result<Option<Demuxed>, FlvError> {
         match kind {
-            MediaKind::Video => Ok(match video::read(body)? {
-                Some(VideoTag::Config { codec, record }) => Some(self.video_config(codec, record)?),
-                Some(VideoTag::Frame { codec, keyframe, offset_ms, offset_us, data }) => {
-                    let data = match self.length_bytes.filter(|_| codec == VideoCodec::H264) {
-                        Some(length_bytes) => h264::relength(&data, length_bytes).freeze(),
-                        None => data,
-                    };
-                    self.frame(kind, timestamp, offset_us, data).map(|mut frame| {
-                        let later_us = u64::try_from(offset_ms).unwrap_or_default() * 1_000;
-                        frame.pts = Time(frame.dts.0.saturating_add(later_us));
-                        frame.keyframe = keyframe;
-                        Unit::Frame(frame)
-                    })
-                }
-                None => None,
-            }),
-            MediaKind::Audio => Ok(match audio::read(body) {
-                Ok(Some(AudioTag::Config { codec, record })) => Some(audio_config(codec, record)?),
-                Ok(Some(AudioTag::Frame { offset_us, data })) => {
-                    self.frame(kind, timestamp, offset_us, data).map(Unit::Frame)
-                }
-                Ok(None) => None,
-                Err(error @ FlvError::AudioCodec(_)) => {
-                    self.drop_audio(error)?;
-                    None
-                }
-                Err(error) => return Err(error),
-            }),
+            MediaKind::Video => Ok(self.read_video(timestamp, body)?.map(Demuxed::Unit)),
+            MediaKind::Audio => self.read_audio(timestamp, body),
         }
+    }
+
+    fn read_video(&mut self, timestamp: u32, body: Bytes) -> Result<Option<Unit>, FlvError> {
+        Ok(match video::read(body)? {
+            Some(VideoTag::Config { codec, record }) => Some(self.video_config(codec, record)?),
+            Some(VideoTag::Frame { codec, keyframe, offset_ms, offset_us, data }) => {
+                let data = match self.length_bytes.filter(|_| codec == VideoCodec::H264) {
+                    Some(length_bytes) => h264::relength(&data, length_bytes).freeze(),
+                    None => data,
+                };
+                self.frame(MediaKind::Video, timestamp, offset_us, data).map(|mut frame| {
+                    let later_us = u64::try_from(offset_ms).unwrap_or_default() * 1_000;
+                    frame.pts = Time(frame.dts.0.saturating_add(later_us));
+                    frame.keyframe = keyframe;
+                    Unit::Frame(frame)
+                })
+            }
+            None => None,
+        })
+    }
+
+    fn read_audio(&mut self, timestamp: u32, body: Bytes) -> Result<Option<Demuxed>, FlvError> {
+        let kind = MediaKind::Audio;
+        Ok(match audio::read(body, self.pcm) {
+            Ok(Some(AudioTag::Config { codec, record })) => {
+                Some(Demuxed::Unit(audio_config(codec, record)?))
+            }
+            Ok(Some(AudioTag::Frame { offset_us, data })) => {
+                self.frame(kind, timestamp, offset_us, data).map(Unit::Frame).map(Demuxed::Unit)
+            }
+            Ok(Some(AudioTag::Legacy { codec, data })) => {
+                let frame = self.frame(kind, timestamp, 0, data);
+                let audio = frame.map(|Frame { pts, data, .. }| LegacyAudio { codec, pts, data });
+                audio.map(Demuxed::LegacyAudio)
+            }
+            Ok(None) => None,
+            Err(error @ FlvError::AudioCodec(_)) => {
+                self.drop_audio(error)?;
+                None
+            }
+            Err(error) => return Err(error),
+        })
     }
 
     /// Why the publisher's audio is not passed on, if it is not.
@@ -121,18 +142,23 @@ impl Reader {
     }
 
     /// Reads a script tag or RTMP data message. Stream metadata is consumed, and regenerated for
-    /// players by [`super::metadata`]; other data is forwarded.
-    pub fn read_script(&mut self, body: &[u8]) -> Option<Unit> {
+    /// players by [`super::metadata`]; other data is forwarded. Audio that needs transcoding has
+    /// no configuration, so the metadata announces it.
+    pub fn read_script(&mut self, body: &[u8]) -> Option<Demuxed> {
         let mut values = amf::read_all(body).ok()?;
         if values.first().and_then(Value::as_text) == Some("@setDataFrame") {
             values.remove(0);
         }
         match values.first().and_then(Value::as_text)? {
-            "onMetaData" => self.read_metadata(&values),
+            "onMetaData" => {
+                self.read_metadata(&values);
+                let announcement = self.read_legacy_audio(&values).map(LegacyAudio::announcement);
+                return announcement.map(Demuxed::LegacyAudio);
+            }
             // Rights of Flash players to read pixels.
             "|RtmpSampleAccess" => {}
             _ if body.len() <= DATA_BYTES_MAX => {
-                return Some(Unit::Data(amf::write_all(&values)));
+                return Some(Unit::Data(amf::write_all(&values)).into());
             }
             _ => {}
         }
@@ -147,6 +173,18 @@ impl Reader {
         if let (Some(width), Some(height)) = (side("width"), side("height")) {
             self.size = (whole(width), whole(height));
         }
+    }
+
+    /// The codec that metadata names, if it needs transcoding.
+    fn read_legacy_audio(&mut self, values: &[Value]) -> Option<LegacyCodec> {
+        let field = |name| values.iter().find_map(|value| value.field(name));
+        let number = |name| field(name).and_then(Value::as_number).map(whole);
+        let codec = audio::legacy_codec(number("audiocodecid")?, PcmFormat::TELEPHONE)?;
+
+        let channels = if field("stereo") == Some(&Value::Bool(true)) { 2 } else { 1 };
+        let pcm = number("audiosamplerate").and_then(|rate_hz| PcmFormat::new(rate_hz, channels));
+        self.pcm = pcm.filter(|_| codec != LegacyCodec::Mpeg);
+        Some(codec)
     }
 
     fn video_config(&mut self, codec: VideoCodec, record: Bytes) -> Result<Unit, FlvError> {
@@ -200,9 +238,9 @@ fn audio_config(codec: AudioCodec, record: Bytes) -> Result<Unit, FlvError> {
     config.map(|config| Unit::Audio(Arc::new(config))).ok_or(FlvError::Config)
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "between 1 and SIDE_MAX")]
-const fn whole(side: f64) -> u32 {
-    side as u32
+#[expect(clippy::cast_possible_truncation, reason = "it saturates, and callers check the range")]
+const fn whole(number: f64) -> u32 {
+    number as u32
 }
 
 /// What "ModEx" packets say before the packet itself (Enhanced RTMP v2).

@@ -8,8 +8,11 @@ use proto::media::MediaKind;
 
 use super::{Context, Demuxer, FlvError, Reader, header, metadata, put_tag};
 use crate::{
-    aac, h264,
-    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig},
+    aac, amf, h264,
+    media::{
+        AudioCodec, AudioConfig, Demuxed, Frame, LegacyAudio, LegacyCodec, PcmFormat, Time, Unit,
+        VideoCodec, VideoConfig,
+    },
 };
 
 const SPS: [u8; 26] = [
@@ -118,7 +121,7 @@ fn time_goes_on_where_timestamps_wrap() {
     let mut at = |timestamp: u32| {
         let body = Bytes::from_static(&[0xAF, 1, 0]);
         match reader.read(MediaKind::Audio, timestamp, body) {
-            Ok(Some(Unit::Frame(frame))) => frame.dts.as_ms(),
+            Ok(Some(Demuxed::Unit(Unit::Frame(frame)))) => frame.dts.as_ms(),
             other => panic!("{other:?}"),
         }
     };
@@ -137,7 +140,7 @@ fn one_track_of_several_is_taken() {
     let body = [&[0x80 | 0x10 | 6, 0x11][..], b"av01", &[1, 0, 0, 2, 8, 8], &[0, 0, 0, 3, 1, 2, 3]]
         .concat();
     match Reader::default().read(MediaKind::Video, 0, body.into()) {
-        Ok(Some(Unit::Frame(frame))) => {
+        Ok(Some(Demuxed::Unit(Unit::Frame(frame)))) => {
             assert_eq!((&frame.data[..], frame.keyframe), (&[1, 2, 3][..], true));
         }
         other => panic!("{other:?}"),
@@ -149,7 +152,7 @@ fn a_nanosecond_offset_moves_the_frame_within_its_millisecond() {
     // 500 000 ns.
     let body = [&[0x97, 2, 7, 0xA1, 0x20, 0x01][..], b"Opus", &[1]].concat();
     match Reader::default().read(MediaKind::Audio, 20, body.into()) {
-        Ok(Some(Unit::Frame(frame))) => assert_eq!(frame.pts, Time(20_500)),
+        Ok(Some(Demuxed::Unit(Unit::Frame(frame)))) => assert_eq!(frame.pts, Time(20_500)),
         other => panic!("{other:?}"),
     }
 }
@@ -157,7 +160,10 @@ fn a_nanosecond_offset_moves_the_frame_within_its_millisecond() {
 #[test]
 fn a_configuration_that_is_said_later_is_announced() {
     let empty = |kind, head: &'static [u8]| {
-        Reader::default().read(kind, 0, Bytes::from_static(head)).unwrap()
+        Reader::default()
+            .read(kind, 0, Bytes::from_static(head))
+            .unwrap()
+            .and_then(Demuxed::into_unit)
     };
     let Some(Unit::Audio(audio)) = empty(MediaKind::Audio, &[0xAF, 0]) else { panic!("no audio") };
     assert_eq!((audio.codec, audio.record.len()), (AudioCodec::Aac, 0));
@@ -188,16 +194,58 @@ fn metadata_gives_the_size_where_the_codec_does_not() {
 #[test]
 fn what_is_not_supported_is_named() {
     let mut reader = Reader::default();
-    let mp3 =
-        |reader: &mut Reader| reader.read(MediaKind::Audio, 0, Bytes::from_static(&[0x2F, 0]));
-    assert!((0..100).all(|_| mp3(&mut reader) == Ok(None)), "there may be video yet");
-    assert_eq!(reader.left_out(), Some(FlvError::AudioCodec(2)));
-    assert_eq!(mp3(&mut reader), Err(FlvError::AudioCodec(2)));
+    let speex =
+        |reader: &mut Reader| reader.read(MediaKind::Audio, 0, Bytes::from_static(&[0xB2, 0]));
+    assert!((0..100).all(|_| speex(&mut reader) == Ok(None)), "there may be video yet");
+    assert_eq!(reader.left_out(), Some(FlvError::AudioCodec(11)));
+    assert_eq!(speex(&mut reader), Err(FlvError::AudioCodec(11)));
     let announced = reader.read(MediaKind::Video, 0, Bytes::from_static(&[0x17, 0, 0, 0, 0]));
-    assert!(announced.unwrap().is_some() && mp3(&mut reader) == Ok(None), "video goes on");
+    assert!(announced.unwrap().is_some() && speex(&mut reader) == Ok(None), "video goes on");
     let sorenson = reader.read(MediaKind::Video, 0, Bytes::from_static(&[0x12, 0]));
     assert_eq!(sorenson, Err(FlvError::VideoCodec(2)));
     let mut demuxer = Demuxer::default();
     demuxer.handle_input(b"RIFF");
     assert_eq!(demuxer.poll_unit(), Err(FlvError::NotFlv));
+}
+
+fn legacy_audio(reader: &mut Reader, body: &'static [u8]) -> LegacyAudio {
+    match reader.read(MediaKind::Audio, 40, Bytes::from_static(body)) {
+        Ok(Some(Demuxed::LegacyAudio(audio))) => audio,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn g711_and_mp3_come_beside_the_units() {
+    let stereo = PcmFormat { rate_hz: 8_000, channels: 2 };
+    for (body, codec) in [
+        (&b"\x72abc"[..], LegacyCodec::Alaw(PcmFormat::TELEPHONE)),
+        (&b"\x83abc"[..], LegacyCodec::Mulaw(stereo)),
+        (&b"\x2Fabc"[..], LegacyCodec::Mpeg),
+        (&b"\x91.mp3abc"[..], LegacyCodec::Mpeg),
+    ] {
+        let mut reader = Reader::default();
+        let data = Bytes::from_static(b"abc");
+        let expected = LegacyAudio { codec, pts: Time::from_ms(40), data };
+        assert_eq!(legacy_audio(&mut reader, body), expected);
+        assert_eq!(reader.left_out(), None);
+    }
+}
+
+#[test]
+fn metadata_announces_g711_and_gives_its_sample_rate() {
+    for (codec_id, stated_hz, is_announced, rate_hz) in [
+        (7_u32, 16_000_u32, true, 16_000),
+        (7, 8, true, 8_000),
+        (2, 44_100, true, 8_000),
+        (10, 44_100, false, 8_000),
+    ] {
+        let fields = [("audiocodecid", codec_id.into()), ("audiosamplerate", stated_hz.into())];
+        let script = amf::write_all(&["onMetaData".into(), amf::Value::Map(amf::fields(fields))]);
+        let mut reader = Reader::default();
+
+        assert_eq!(reader.read_script(&script).is_some(), is_announced);
+        let format = PcmFormat { rate_hz, channels: 1 };
+        assert_eq!(legacy_audio(&mut reader, b"\x72abc").codec, LegacyCodec::Alaw(format));
+    }
 }

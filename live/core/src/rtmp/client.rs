@@ -14,7 +14,7 @@ use super::{
 use crate::{
     amf::{self, Value},
     flv::{self, Context},
-    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+    media::{AudioConfig, Demuxed, Frame, LegacyAudio, Time, Unit, VideoConfig},
 };
 
 /// Transaction IDs.
@@ -31,8 +31,19 @@ pub enum ClientEvent {
     Ready,
     /// A piece of what is played.
     Unit(Unit),
+    /// Its audio, if that needs transcoding.
+    LegacyAudio(LegacyAudio),
     /// The peer says that the stream has ended.
     Ended,
+}
+
+impl From<Demuxed> for ClientEvent {
+    fn from(demuxed: Demuxed) -> Self {
+        match demuxed {
+            Demuxed::Unit(unit) => Self::Unit(unit),
+            Demuxed::LegacyAudio(audio) => Self::LegacyAudio(audio),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -192,13 +203,13 @@ impl Client {
             }
             _ => {
                 let script = self.reader.read_script(peer::values(&message));
-                return Ok(script.filter(|_| self.role == Role::Play).map(ClientEvent::Unit));
+                return Ok(script.filter(|_| self.role == Role::Play).map(ClientEvent::from));
             }
         };
         if self.role == Role::Push {
             return Ok(None);
         }
-        Ok(self.reader.read(media, message.timestamp, message.body)?.map(ClientEvent::Unit))
+        Ok(self.reader.read(media, message.timestamp, message.body)?.map(ClientEvent::from))
     }
 
     fn on_command(&mut self, command: &Command) -> Result<Option<ClientEvent>, RtmpError> {

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     amf::{self, Value},
     flv,
-    media::Unit,
+    media::{Demuxed, LegacyAudio, Unit},
     player_audio::PlayerAudio,
 };
 
@@ -52,8 +52,19 @@ pub enum Event {
     Play(Request),
     /// A piece of what is published.
     Unit(Unit),
+    /// Its audio, if that needs transcoding.
+    LegacyAudio(LegacyAudio),
     /// Publishing or playing has ended, as the peer says.
     Ended,
+}
+
+impl From<Demuxed> for Event {
+    fn from(demuxed: Demuxed) -> Self {
+        match demuxed {
+            Demuxed::Unit(unit) => Self::Unit(unit),
+            Demuxed::LegacyAudio(audio) => Self::LegacyAudio(audio),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -177,13 +188,13 @@ impl Server {
             }
             _ => {
                 let script = publishing.then(|| self.reader.read_script(peer::values(&message)));
-                return Ok(script.flatten().map(Event::Unit));
+                return Ok(script.flatten().map(Event::from));
             }
         };
         if !publishing {
             return Ok(None);
         }
-        Ok(self.reader.read(media, message.timestamp, message.body)?.map(Event::Unit))
+        Ok(self.reader.read(media, message.timestamp, message.body)?.map(Event::from))
     }
 
     fn on_command(&mut self, command: &Command) -> Result<Option<Event>, RtmpError> {

@@ -15,10 +15,10 @@ pub(super) enum H264 {
 }
 
 impl H264 {
-    /// Opens the encoder that the spec names.
-    pub(super) fn open(spec: &VideoSpec) -> anyhow::Result<Self> {
+    /// Opens the encoder that the spec names. OpenH264 always signals BT.601.
+    pub(super) fn open(spec: &VideoSpec, space: color::Space) -> anyhow::Result<Self> {
         match spec.encoder {
-            Encoder::X264 => x264(spec).map(Self::X264),
+            Encoder::X264 => x264(spec, space).map(Self::X264),
             #[cfg(feature = "openh264")]
             Encoder::OpenH264 => free::open(spec).map(Box::new).map(Self::OpenH264),
             #[cfg(not(feature = "openh264"))]
@@ -52,7 +52,7 @@ impl H264 {
 
 /// x264 for live: no frame waits for another, one slice (several stutter in browsers), a key frame
 /// only where it is asked for, and a buffer of one second that keeps the rate even.
-fn x264(spec: &VideoSpec) -> anyhow::Result<encoder::Video> {
+fn x264(spec: &VideoSpec, space: color::Space) -> anyhow::Result<encoder::Video> {
     let codec = encoder::find_by_name("libx264").context("FFmpeg has no x264 encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(spec.width.into());
@@ -61,8 +61,7 @@ fn x264(spec: &VideoSpec) -> anyhow::Result<encoder::Video> {
     video.set_time_base(Rational(1, spec.fps.max(1).into()));
     video.set_frame_rate(Some(Rational(spec.fps.max(1).into(), 1)));
     video.set_max_b_frames(0);
-    // What cameras send is passed on as it is: say so, or large frames are taken for BT.709.
-    video.set_colorspace(color::Space::SMPTE170M);
+    video.set_colorspace(space);
     video.set_color_range(color::Range::MPEG);
     let rate = spec.bitrate.as_bps().to_string();
     let options = [

@@ -11,6 +11,7 @@ use std::{
 
 use anyhow::anyhow;
 use bytes::BytesMut;
+use ffmpeg_next::color;
 use live_core::{
     h264,
     media::{Frame, Time, Unit, VideoConfig},
@@ -49,7 +50,17 @@ pub(crate) struct VideoEncoder {
 impl VideoEncoder {
     /// Opens the encoder.
     pub(crate) fn start(spec: &VideoSpec, out: NodeSender) -> anyhow::Result<Self> {
-        let encoder = H264::open(spec)?;
+        // What cameras send is passed on as it is: say so, or large frames are taken for BT.709.
+        Self::start_in(color::Space::SMPTE170M, spec, out)
+    }
+
+    /// Opens the encoder for frames with this colour matrix.
+    pub(crate) fn start_in(
+        space: color::Space,
+        spec: &VideoSpec,
+        out: NodeSender,
+    ) -> anyhow::Result<Self> {
+        let encoder = H264::open(spec, space)?;
         let (jobs, to_do) = mpsc::sync_channel(OUTPUT_FRAMES);
         let (done, free) = mpsc::sync_channel(OUTPUT_FRAMES);
         for _ in 0..OUTPUT_FRAMES {

@@ -26,7 +26,7 @@ use tokio_util::task::AbortOnDropHandle;
 use url::{Position, Url};
 
 use super::{
-    RtspError,
+    RtspError, audio,
     rewrite::{self, RequestRewriter},
 };
 use crate::connect::TcpOrTls;
@@ -37,8 +37,8 @@ pub(super) const FRAME_BYTES_MAX: usize = 32 << 20;
 const READ_BYTES: usize = 64 * 1024;
 /// The longest head of a message that is rewritten.
 const HEAD_BYTES_MAX: u64 = 64 * 1024;
-/// The longest body of a refusal before the description.
-const REFUSAL_BYTES_MAX: u64 = 64 * 1024;
+/// The longest description that is rewritten, and the longest body of a refusal before it.
+const BODY_BYTES_MAX: u64 = 64 * 1024;
 
 /// One connection that goes through here. It ends when this is dropped.
 pub(super) struct LocalProxy {
@@ -129,8 +129,8 @@ async fn forward_requests(
     }
 }
 
-/// Passes on the server's challenges, and the head of its answer to `DESCRIBE` with a base.
-/// Whatever is unusual is left to the library.
+/// Passes on the server's challenges, and its answer to `DESCRIBE` with a base and with audio that
+/// the library knows. Whatever is unusual is left to the library.
 async fn forward_until_description(
     from: &mut (impl AsyncBufRead + Unpin),
     to: &mut (impl AsyncWrite + Unpin),
@@ -140,14 +140,25 @@ async fn forward_until_description(
         let head = read_head(from).await?;
         let text = String::from_utf8_lossy(&head);
         let status = text.split(' ').nth(1).unwrap_or_default();
-        if status != "401" {
-            let based = rewrite::with_content_base(&text, server);
-            return to.write_all(based.as_ref().map_or(head.as_slice(), String::as_bytes)).await;
+        let length = rewrite::header(&text, "Content-Length").and_then(|it| it.parse::<u64>().ok());
+        if status == "401" {
+            to.write_all(&head).await?;
+            copy(&mut (&mut *from).take(length.unwrap_or(0).min(BODY_BYTES_MAX)), to).await?;
+            continue;
         }
 
-        to.write_all(&head).await?;
-        let length = rewrite::header(&text, "Content-Length").and_then(|it| it.parse::<u64>().ok());
-        copy(&mut (&mut *from).take(length.unwrap_or(0).min(REFUSAL_BYTES_MAX)), to).await?;
+        let mut body = Vec::new();
+        let length = length.filter(|length| *length <= BODY_BYTES_MAX).unwrap_or(0);
+        (&mut *from).take(length).read_to_end(&mut body).await?;
+
+        let mut rewritten = rewrite::with_content_base(&text, server);
+        if let Some(description) = audio::with_mpeg_alias(&String::from_utf8_lossy(&body)) {
+            let head = rewritten.as_deref().unwrap_or(&text);
+            rewritten = Some(rewrite::with_content_length(head, description.len()));
+            body = description.into_bytes();
+        }
+        to.write_all(rewritten.as_ref().map_or(head.as_slice(), String::as_bytes)).await?;
+        return to.write_all(&body).await;
     }
     Ok(())
 }

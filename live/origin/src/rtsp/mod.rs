@@ -1,9 +1,10 @@
-//! RTSP pull client (RFC 2326) for cameras and other servers: H.264, HEVC and AAC, interleaved over
-//! one TCP connection.
+//! RTSP pull client (RFC 2326) for cameras and other servers: H.264 and HEVC, with AAC, G.711, MP3
+//! or MP2, interleaved over one TCP connection.
 //!
-//! Codemap: `local_proxy` the connection to the server; `rewrite` its URL in messages; this file
-//! converts the media to units.
+//! Codemap: `local_proxy` the connection to the server; `rewrite` its URL in messages; `audio` the
+//! encodings of audio; this file converts the media to units.
 
+mod audio;
 mod local_proxy;
 mod rewrite;
 
@@ -16,15 +17,15 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, StreamExt as _};
 use live_core::{
     aac, h264, hevc,
-    media::{Frame, Unit, VideoCodec, VideoConfig},
+    media::{Demuxed, Frame, LegacyAudio, Time, Unit, VideoCodec, VideoConfig},
     rtsp::Timing,
 };
 use proto::media::MediaKind;
 use retina::{
     NtpTimestamp, Timestamp,
     client::{
-        Credentials, Demuxed, Described, InitialTimestampPolicy, PlayOptions, Session,
-        SessionOptions, SetupOptions, TeardownPolicy,
+        self, Credentials, Described, InitialTimestampPolicy, PlayOptions, Session, SessionOptions,
+        SetupOptions, TeardownPolicy,
     },
     codec::{CodecItem, FrameFormat, ParametersRef, VideoFrame, VideoParametersCodec},
     rtcp::ReceivedCompoundPacket,
@@ -32,13 +33,15 @@ use retina::{
 use tokio::time::timeout;
 use url::Url;
 
-use self::local_proxy::LocalProxy;
+use self::{audio::AudioEncoding, local_proxy::LocalProxy};
 use crate::connect::Dialer;
 
 /// A server must have begun to send within this time.
 const BEGINS_WITHIN: Duration = Duration::from_secs(10);
 /// A server of which nothing comes for this long has gone.
 const SILENT_FOR_MAX: Duration = Duration::from_secs(15);
+/// The name of an encoding is the server's text, and is cut to this length in a fault.
+const ENCODING_CHARS_MAX: usize = 20;
 
 /// Why a stream cannot be played, or no further. Messages are human-readable and omit addresses and
 /// passwords.
@@ -62,7 +65,7 @@ pub enum RtspError {
     #[error("what the server sends cannot be read")]
     Unreadable,
     /// There is nothing that we pass on.
-    #[error("there is neither H.264 nor HEVC nor AAC in the stream")]
+    #[error("there is neither H.264 nor HEVC nor supported audio in the stream")]
     NoMedia,
     /// A video frame exceeds the size limit.
     #[error("the server sends a frame larger than {} MB", local_proxy::FRAME_BYTES_MAX >> 20)]
@@ -85,15 +88,31 @@ impl From<retina::Error> for RtspError {
 
 /// One stream that another server sends.
 pub struct Player {
-    session: Demuxed,
+    session: client::Demuxed,
     hop: LocalProxy,
-    /// Indexes of the video and the audio stream in the session.
-    video: Option<usize>,
-    audio: Option<usize>,
+    tracks: Tracks,
+    dropped_audio: Option<String>,
     timing: Timing,
     /// Frames before it cannot be decoded.
     had_keyframe: bool,
-    ready: VecDeque<Unit>,
+    ready: VecDeque<Demuxed>,
+}
+
+/// The first supported video and audio stream of a session, by their indexes.
+struct Tracks {
+    video: Option<usize>,
+    audio: Option<(usize, AudioEncoding)>,
+}
+
+impl Tracks {
+    fn choose(session: &Session<Described>) -> Self {
+        let streams = session.streams();
+        let video =
+            streams.iter().position(|stream| matches!(stream.encoding_name(), "h264" | "h265"));
+        let audio =
+            (0..).zip(streams).find_map(|(at, stream)| Some((at, AudioEncoding::of(stream)?)));
+        Self { video, audio }
+    }
 }
 
 impl Player {
@@ -118,12 +137,13 @@ impl Player {
         let options = SessionOptions::default().teardown(TeardownPolicy::Never);
         let options = options.creds(credentials).user_agent("Stoa".to_owned());
         let begun = guarded(begin(hop.url(), options)).await.flatten();
-        let (session, video, audio) = begun.map_err(|error| hop.blame(error))?;
+        let (session, tracks) = begun.map_err(|error| hop.blame(error))?;
+        let dropped_audio = unsupported_audio(&session).filter(|_| tracks.audio.is_none());
         let mut player = Self {
             session,
             hop,
-            video,
-            audio,
+            tracks,
+            dropped_audio,
             timing: Timing::new(),
             had_keyframe: false,
             ready: VecDeque::new(),
@@ -136,10 +156,10 @@ impl Player {
     ///
     /// # Errors
     /// [`RtspError`]; nothing more comes then.
-    pub async fn next(&mut self) -> Result<Option<Unit>, RtspError> {
+    pub async fn next(&mut self) -> Result<Option<Demuxed>, RtspError> {
         loop {
-            if let Some(unit) = self.ready.pop_front() {
-                return Ok(Some(unit));
+            if let Some(demuxed) = self.ready.pop_front() {
+                return Ok(Some(demuxed));
             }
             let item = timeout(SILENT_FOR_MAX, guarded(self.session.next())).await;
             match item.map_err(|_| RtspError::Silent)?? {
@@ -151,6 +171,12 @@ impl Player {
         }
     }
 
+    /// Why the stream's audio is not passed on, if it is not.
+    #[must_use]
+    pub fn dropped_audio(&self) -> Option<&str> {
+        self.dropped_audio.as_deref()
+    }
+
     fn take(&mut self, item: CodecItem) {
         match item {
             CodecItem::VideoFrame(frame) => {
@@ -159,11 +185,10 @@ impl Player {
             }
             CodecItem::AudioFrame(frame) => {
                 // A video frame may still be incomplete while audio arrives.
-                if self.video.is_none() {
+                if self.tracks.video.is_none() {
                     self.hop.on_frame();
                 }
-                let data = Bytes::copy_from_slice(frame.data());
-                self.push(MediaKind::Audio, micros(frame.timestamp()), true, data);
+                self.take_audio(micros(frame.timestamp()), frame.data());
             }
             CodecItem::Rtcp(reports) => self.take_reports(&reports),
             _ => {}
@@ -185,14 +210,30 @@ impl Player {
         }
     }
 
+    fn take_audio(&mut self, at: i64, payload: &[u8]) {
+        let Some((_, encoding)) = self.tracks.audio else { return };
+        let data = encoding.audio_in(payload);
+        match encoding {
+            AudioEncoding::Aac => self.push(MediaKind::Audio, at, true, data),
+            AudioEncoding::Legacy(codec) => {
+                let Some((_, pts)) = self.place(MediaKind::Audio, at) else { return };
+                self.ready.push_back(Demuxed::LegacyAudio(LegacyAudio { codec, pts, data }));
+            }
+        }
+    }
+
     fn push(&mut self, kind: MediaKind, at: i64, keyframe: bool, data: Bytes) {
-        let placed = self.timing.place(kind, at).or_else(|| {
+        let Some((dts, pts)) = self.place(kind, at) else { return };
+        self.ready.push_back(Unit::Frame(Frame { kind, dts, pts, keyframe, data }).into());
+    }
+
+    /// The decoding and the presentation time of a frame.
+    fn place(&mut self, kind: MediaKind, at: i64) -> Option<(Time, Time)> {
+        self.timing.place(kind, at).or_else(|| {
             // The camera restarted; the stream's time goes on all the same.
             self.timing.restart();
             self.timing.place(kind, at)
-        });
-        let Some((dts, pts)) = placed else { return };
-        self.ready.push_back(Unit::Frame(Frame { kind, dts, pts, keyframe, data }));
+        })
     }
 
     /// Emits the configuration of the following video frames.
@@ -211,24 +252,29 @@ impl Player {
                 Some(VideoConfig { codec: VideoCodec::Hevc, record, width, height })
             }
         };
-        let reported = config.map(|config| Unit::Video(Arc::new(config)));
+        let reported = config.map(|config| Demuxed::Unit(Unit::Video(Arc::new(config))));
         self.ready.extend(reported);
     }
 
-    /// Emits the audio configuration, which never changes.
+    /// Emits the audio configuration, which never changes, or announces audio that has none.
     fn emit_audio_config(&mut self) -> Result<(), RtspError> {
-        let stream = self.audio.and_then(|audio| self.session.streams().get(audio));
-        let Some(stream) = stream else { return Ok(()) };
-        let Some(ParametersRef::Audio(audio)) = stream.parameters() else {
+        let Some((index, encoding)) = self.tracks.audio else { return Ok(()) };
+        if let AudioEncoding::Legacy(codec) = encoding {
+            self.ready.push_back(Demuxed::LegacyAudio(LegacyAudio::announcement(codec)));
+            return Ok(());
+        }
+
+        let parameters = self.session.streams().get(index).and_then(|stream| stream.parameters());
+        let Some(ParametersRef::Audio(audio)) = parameters else {
             return Err(RtspError::Unreadable);
         };
         let config = aac::read_config(Bytes::copy_from_slice(audio.extra_data()));
-        self.ready.push_back(Unit::Audio(Arc::new(config.ok_or(RtspError::Unreadable)?)));
+        self.ready.push_back(Unit::Audio(Arc::new(config.ok_or(RtspError::Unreadable)?)).into());
         Ok(())
     }
 
     fn take_reports(&mut self, reports: &ReceivedCompoundPacket) {
-        let kind = if Some(reports.stream_id()) == self.video {
+        let kind = if Some(reports.stream_id()) == self.tracks.video {
             MediaKind::Video
         } else {
             MediaKind::Audio
@@ -253,30 +299,27 @@ async fn guarded<T>(library: impl Future<Output = T>) -> Result<T, RtspError> {
     AssertUnwindSafe(library).catch_unwind().await.map_err(|_| RtspError::Unreadable)
 }
 
-/// Runs DESCRIBE, SETUP and PLAY. Returns the indexes of the video and the audio stream.
-async fn begin(
-    from: Url,
-    options: SessionOptions,
-) -> Result<(Demuxed, Option<usize>, Option<usize>), RtspError> {
+/// Runs DESCRIBE, SETUP and PLAY.
+async fn begin(from: Url, options: SessionOptions) -> Result<(client::Demuxed, Tracks), RtspError> {
     let mut session = Session::describe(from, options).await?;
-    let (video, audio) = choose(&session);
-    if video.or(audio).is_none() {
+    let tracks = Tracks::choose(&session);
+    let audio = tracks.audio.map(|(index, _)| index);
+    if tracks.video.or(audio).is_none() {
         return Err(RtspError::NoMedia);
     }
-    for stream in [video, audio].into_iter().flatten() {
+    for stream in [tracks.video, audio].into_iter().flatten() {
         session.setup(stream, SetupOptions::default().frame_format(FrameFormat::MP4)).await?;
     }
     let options = PlayOptions::default().initial_timestamp(InitialTimestampPolicy::Permissive);
-    Ok((session.play(options).await?.demuxed()?, video, audio))
+    Ok((session.play(options).await?.demuxed()?, tracks))
 }
 
-/// Selects the first supported video and audio streams of a session.
-fn choose(session: &Session<Described>) -> (Option<usize>, Option<usize>) {
-    let find = |encodings: &[&str]| {
-        let is_one = |encoding: &str| encodings.contains(&encoding);
-        session.streams().iter().position(|stream| is_one(stream.encoding_name()))
-    };
-    (find(&["h264", "h265"]), find(&["mpeg4-generic"]))
+/// The fault of a session none of whose audio is supported, if it has any.
+fn unsupported_audio(session: &client::Demuxed) -> Option<String> {
+    let stream = session.streams().iter().find(|stream| stream.media() == "audio")?;
+    let letters = stream.encoding_name().chars().filter(char::is_ascii_graphic);
+    let name: String = letters.take(ENCODING_CHARS_MAX).collect();
+    Some(format!("the audio codec {name} is not supported: send AAC, G.711, MP3 or MP2"))
 }
 
 /// The name and the password in an address, if there are any. `None`: they are not text.

@@ -68,6 +68,17 @@ pub(super) fn with_content_base(head: &str, server: &Url) -> Option<String> {
     Some(format!("{status_line}\nContent-Base: {server}\r\n{headers}"))
 }
 
+/// The head of a message for a body of another length.
+pub(super) fn with_content_length(head: &str, length: usize) -> String {
+    let rewrite = |line: &str| match line.split_once(':') {
+        Some((name, _)) if name.trim().eq_ignore_ascii_case("Content-Length") => {
+            format!("Content-Length: {length}\r\n")
+        }
+        _ => line.to_owned(),
+    };
+    head.split_inclusive('\n').map(rewrite).collect()
+}
+
 /// The value of a header in the head of a message.
 pub(super) fn header<'a>(head: &'a str, name: &str) -> Option<&'a str> {
     let mut headers = head.lines().skip(1).filter_map(|line| line.split_once(':'));

@@ -1,8 +1,10 @@
 //! The supervisor of work that is started again when it fails: connections and child processes.
 //!
-//! Codemap: `process` starts and watches a child process; this file counts failures and backs off.
+//! Codemap: `process` starts and watches a child process; `transcoder` keeps one running for a
+//! track; this file counts failures and backs off.
 
 mod process;
+mod transcoder;
 
 use std::time::Duration;
 
@@ -10,7 +12,10 @@ use metrics::Counter;
 use proto::backoff::Backoff;
 use tokio::time::{Instant, sleep_until};
 
-pub use self::process::{PipeEvent, WorkerProcess, mixer_command};
+pub use self::{
+    process::{PipeEvent, WorkerProcess, mixer_command},
+    transcoder::{Transcoder, TranscoderFault, TranscoderPool},
+};
 
 /// How soon work that failed is started again.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use std::{env, io, path::Path, process::Stdio};
 use bytes::BytesMut;
 use live_core::worker_protocol::{self, FromMixer, WireError};
 use proto::id::EgressId;
-use serde::Serialize;
+use serde::{Serialize, de::DeserializeOwned};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     process::{Child, ChildStderr, ChildStdin, ChildStdout, Command},
@@ -95,6 +95,11 @@ impl WorkerProcess {
     /// # Errors
     /// The worker speaks another protocol version.
     pub fn receive(&mut self) -> Result<Option<FromMixer>, WireError> {
+        self.receive_as()
+    }
+
+    /// The same for a worker with messages of its own.
+    pub(super) fn receive_as<M: DeserializeOwned>(&mut self) -> Result<Option<M>, WireError> {
         worker_protocol::read(&mut self.incoming)
     }
 

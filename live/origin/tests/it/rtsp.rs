@@ -58,7 +58,7 @@ async fn a_camera_is_played_with_audio_and_video_in_time() {
     let count = |frames: &[Frame], kind| frames.iter().filter(|frame| frame.kind == kind).count();
     while count(&frames, MediaKind::Video) < 90 || count(&frames, MediaKind::Audio) < 100 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");
-        match unit.unwrap().expect("it does not end") {
+        match unit.unwrap().expect("it does not end").into_unit().expect("it is AAC") {
             Unit::Video(config) => configs.0 = Some(config),
             Unit::Audio(config) => configs.1 = Some(config),
             Unit::Frame(frame) => frames.push(frame),
@@ -93,7 +93,7 @@ async fn a_camera_of_our_days_sends_hevc() {
     let (mut config, mut shown, mut keyframes) = (None, Vec::new(), 0);
     while shown.len() < 120 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");
-        match unit.unwrap().expect("it does not end") {
+        match unit.unwrap().expect("it does not end").into_unit().expect("it is AAC") {
             Unit::Video(reported) => config = Some(reported),
             Unit::Frame(frame) if frame.kind == MediaKind::Video => {
                 assert!(config.is_some(), "nobody said how pictures are coded");

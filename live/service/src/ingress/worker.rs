@@ -76,8 +76,7 @@ impl IngressWorker {
         plan: &IngressTarget,
     ) -> Self {
         Self {
-            packets: RtpSource::new(plan.stream.clone(), shared.transcoders.clone())
-                .with_video_transcoding(),
+            packets: RtpSource::for_ingress(plan.stream.clone(), &shared.transcoders),
             shared,
             plans,
             id: id.clone(),

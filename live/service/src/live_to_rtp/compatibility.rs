@@ -2,10 +2,16 @@
 
 use std::sync::Arc;
 
-use live_core::media::{AudioCodec, AudioConfig, Time, Unit, VideoConfig};
-use proto::{ingress::IngressFault, media::MediaKind};
+use live_core::{
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
+    rtp::Packetizer,
+};
+use proto::{
+    ingress::IngressFault,
+    media::{Codec, MediaKind},
+};
 
-/// Frames needed to detect reordering (B-frames).
+/// Frames needed to detect reordering (B-frames) that begins at once.
 const PROBE_FRAMES: u32 = 3;
 
 /// How a stream is.
@@ -21,74 +27,104 @@ pub(crate) enum State {
     Ended,
 }
 
-/// What is known of how a stream is coded.
+impl State {
+    /// The state of a stream with such tracks.
+    pub(super) fn of(video: VideoFitness, audio: &AudioProbe) -> Self {
+        let has_audio = audio.is_sendable();
+        match video {
+            VideoFitness::Absent if has_audio => Self::Live { video: false, audio: true },
+            VideoFitness::Absent if audio.config.is_some() => {
+                Self::Unsupported(IngressFault::Audio)
+            }
+            VideoFitness::Absent | VideoFitness::Unknown => Self::Starting,
+            VideoFitness::Fit => Self::Live { video: true, audio: has_audio },
+            VideoFitness::Unfit(fault) => Self::Unsupported(fault),
+        }
+    }
+}
+
+/// Whether WebRTC can carry a stream's video.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum VideoFitness {
+    Absent,
+    Unknown,
+    /// So far: B-frames may still come.
+    Fit,
+    Unfit(IngressFault),
+}
+
+/// What is known of a stream's video since its configuration last changed.
 #[derive(Debug, Default)]
-pub(super) struct StreamCodecs {
-    /// The video configuration.
-    pub(super) video: Option<Arc<VideoConfig>>,
-    /// The stream's own audio.
-    audio: Option<Arc<AudioConfig>>,
-    /// The same audio comes as Opus, or will.
-    pub(super) has_opus: bool,
+pub(super) struct VideoProbe {
+    config: Option<Arc<VideoConfig>>,
+    /// `None`: there is no packetizer for it.
+    codec: Option<Codec>,
     frames_seen: u32,
     latest: Time,
     is_reordered: bool,
 }
 
-impl StreamCodecs {
-    pub(super) fn learn(&mut self, unit: &Unit) {
-        match unit {
-            // Said again, because nothing had come for a while.
-            Unit::Video(config) if self.video.as_ref() == Some(config) => {}
-            Unit::Video(config) => {
-                let (audio, has_opus) = (self.audio.take(), self.has_opus);
-                let video = Some(Arc::clone(config));
-                *self = Self { video, audio, has_opus, ..Self::default() };
-            }
-            Unit::Audio(config) => self.audio = Some(Arc::clone(config)),
-            Unit::Frame(frame) if frame.kind == MediaKind::Video => {
-                self.is_reordered |= frame.pts < self.latest;
-                self.latest = self.latest.max(frame.pts);
-                self.frames_seen = self.frames_seen.saturating_add(1);
-            }
-            Unit::Frame(_) | Unit::Data(_) => {}
+impl VideoProbe {
+    /// Takes a configuration, and returns whether it is new. One is repeated after a pause.
+    pub(super) fn on_config(&mut self, config: &Arc<VideoConfig>) -> bool {
+        if self.config.as_ref() == Some(config) {
+            return false;
         }
+        let mut packetizer = Packetizer::new(MediaKind::Video);
+        packetizer.push(&Unit::Video(Arc::clone(config)), &mut Vec::new());
+
+        let config = Some(Arc::clone(config));
+        *self = Self { config, codec: packetizer.codec(), ..Self::default() };
+        true
     }
 
+    pub(super) fn on_frame(&mut self, frame: &Frame) {
+        self.is_reordered |= frame.pts < self.latest;
+        self.latest = self.latest.max(frame.pts);
+        self.frames_seen = self.frames_seen.saturating_add(1);
+    }
+
+    pub(super) const fn config(&self) -> Option<&Arc<VideoConfig>> {
+        self.config.as_ref()
+    }
+
+    /// The codec of its packets if it is sent unchanged.
+    pub(super) const fn codec(&self) -> Option<Codec> {
+        self.codec
+    }
+
+    pub(super) const fn fitness(&self) -> VideoFitness {
+        match (&self.config, self.codec) {
+            (None, _) => VideoFitness::Absent,
+            (Some(_), None) => VideoFitness::Unfit(IngressFault::Codec),
+            _ if self.is_reordered => VideoFitness::Unfit(IngressFault::Reordered),
+            _ if self.frames_seen < PROBE_FRAMES => VideoFitness::Unknown,
+            _ => VideoFitness::Fit,
+        }
+    }
+}
+
+/// What is known of a stream's audio.
+#[derive(Debug, Default)]
+pub(super) struct AudioProbe {
+    /// The stream's own audio.
+    pub(super) config: Option<Arc<AudioConfig>>,
+    /// The same audio comes as Opus, or will.
+    pub(super) has_opus: bool,
+}
+
+impl AudioProbe {
     /// Whether the stream's own audio can be sent.
     pub(super) fn is_opus(&self) -> bool {
-        self.audio.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
+        self.config.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
     }
 
     /// How the stream's own audio is coded, if it cannot be sent.
     pub(super) fn aac(&self) -> Option<Arc<AudioConfig>> {
-        self.audio.clone().filter(|config| config.codec == AudioCodec::Aac)
+        self.config.clone().filter(|config| config.codec == AudioCodec::Aac)
     }
 
-    /// Whether there is audio that can be sent.
-    pub(super) fn has_audio(&self) -> bool {
+    fn is_sendable(&self) -> bool {
         self.has_opus || self.is_opus()
-    }
-
-    /// `is_sendable`: the video codec has a packetizer.
-    pub(super) fn state(&self, is_sendable: bool) -> State {
-        let audio = self.has_audio();
-        if self.video.is_none() {
-            return match self.audio {
-                _ if audio => State::Live { video: false, audio },
-                Some(_) => State::Unsupported(IngressFault::Audio),
-                None => State::Starting,
-            };
-        }
-        if !is_sendable {
-            return State::Unsupported(IngressFault::Codec);
-        }
-        if self.is_reordered {
-            return State::Unsupported(IngressFault::Reordered);
-        }
-        if self.frames_seen < PROBE_FRAMES {
-            return State::Starting;
-        }
-        State::Live { video: true, audio }
     }
 }

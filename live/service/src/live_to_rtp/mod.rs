@@ -1,18 +1,13 @@
 //! Conversion of a live stream to RTP for media threads: video unchanged or transcoded, audio as
 //! Opus, each with its capture time.
 //!
-//! Codemap: `compatibility` the codec check; `transcoder` the worker process; this file converts
+//! Codemap: `compatibility` the codec check; `video` what is sent of the video; this file converts
 //! one stream.
 
 mod compatibility;
-mod transcoder;
+mod video;
 
-use std::{
-    num::NonZero,
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::Duration,
-};
+use std::{num::NonZero, path::Path, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use live_core::{
@@ -23,249 +18,178 @@ use live_core::{
 };
 use live_origin::{
     registry::FrameReader,
-    supervisor::{RestartPolicy, Supervisor},
+    supervisor::{Transcoder, TranscoderFault, TranscoderPool},
 };
 use proto::{
-    backoff::Backoff,
     id::{StreamName, TrackKey},
-    ingress::IngressFault,
     media::{Codec, MediaKind},
 };
 use sfu_shard::api::{Command, InjectedPacket};
-use tokio::{sync::Semaphore, time::Instant};
+use tokio::time::Instant;
 
 pub(crate) use self::compatibility::State;
 use self::{
-    compatibility::StreamCodecs,
-    transcoder::{TranscodeKind, TranscoderProcess},
+    compatibility::{AudioProbe, VideoFitness},
+    video::VideoRoute,
 };
 
-/// Streams whose audio is transcoded at once: each is a process. Further ones are sent without
-/// audio.
-const TRANSCODERS_MAX: usize = 64;
+/// Streams whose audio is transcoded to Opus at once: each is a process. Further ones are sent
+/// without audio.
+const OPUS_TRANSCODERS_MAX: usize = 64;
 /// A publisher that can send Opus does so this soon after it is requested.
 const OPUS_WITHIN: Duration = Duration::from_millis(300);
-/// Pause before a worker is asked for, after the publisher's last Opus or after a refusal.
-const RESTART_AFTER: Duration = Duration::from_secs(2);
-/// Restarts of an audio worker that died. A video worker is not restarted.
-const RESTARTS: RestartPolicy = RestartPolicy {
-    backoff: Backoff::new(Duration::from_millis(100), RESTART_AFTER),
-    steady_after: RESTART_AFTER,
-};
+/// Pause before a transcoder is asked for, after the publisher's last Opus.
+const OPUS_ENDED_AFTER: Duration = Duration::from_secs(2);
 /// Packets handed over at once; a large key frame is several of these.
 const PACKETS_MAX: usize = 256;
-/// Most frames that a video worker is given from before its start. It is half of its queue.
-const BACKLOG_MAX: usize = 32;
 
-/// Transcodes audio and video for all streams of a node. Cheap to clone.
+/// The transcoders of a node for WebRTC. Viewers and ingresses have separate ones for video, so
+/// that an audience cannot keep a stream out of its room. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Transcoders {
-    /// The program that does it, if there is one.
-    worker: Option<Arc<Path>>,
-    audio: Arc<Semaphore>,
-    /// As many as there are processors: each takes a good part of one.
-    video: Arc<Semaphore>,
+    mixer: Option<Arc<Path>>,
+    opus: TranscoderPool,
+    ingress_video: TranscoderPool,
+    whep_video: TranscoderPool,
 }
 
 impl Transcoders {
-    pub(crate) fn new(worker: Option<PathBuf>) -> Self {
-        let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
-        let [audio, video] =
-            [TRANSCODERS_MAX, processors].map(|permits| Arc::new(Semaphore::new(permits)));
-        Self { worker: worker.map(Arc::from), audio, video }
+    /// One for video of each kind on each core: it takes a good part of one.
+    pub(crate) fn new(mixer: Option<&Path>) -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        Self {
+            mixer: mixer.map(Arc::from),
+            opus: TranscoderPool::new(mixer, OPUS_TRANSCODERS_MAX),
+            ingress_video: TranscoderPool::new(mixer, cores),
+            whep_video: TranscoderPool::new(mixer, cores),
+        }
     }
 
-    /// Starts a worker; `None`: there is none, or there are too many.
-    fn start(&self, work: TranscodeKind) -> Option<TranscoderProcess> {
-        let worker = self.worker.as_ref()?;
-        let permits = match work {
-            TranscodeKind::Audio => &self.audio,
-            TranscodeKind::Video => &self.video,
-        };
-        let Ok(permit) = Arc::clone(permits).try_acquire_owned() else {
-            metrics::counter!("stoa_live_transcoders_refused_total").increment(1);
-            return None;
-        };
-        let started = TranscoderProcess::start(worker, work, permit);
-        let started = started.inspect_err(|error| {
-            tracing::error!(%error, worker = %worker.display(), "transcoder failed to start");
-        });
-        started.ok()
+    /// Sets for how many streams of WHEP viewers video is transcoded, if there is a setting.
+    pub(crate) fn with_whep_limit(mut self, limit: Option<usize>) -> Self {
+        if let Some(limit) = limit {
+            self.whep_video = TranscoderPool::new(self.mixer.as_deref(), limit);
+        }
+        self
     }
 }
 
 /// One stream.
 pub(crate) struct RtpSource {
     stream: StreamName,
-    transcoders: Transcoders,
-    video_format: Packetizer,
-    audio: Packetizer,
-    coding: StreamCodecs,
-    transcoder: Option<TranscoderProcess>,
-    /// The worker is not started before.
-    recode_at: Instant,
-    supervisor: Supervisor,
-    painter: VideoTranscode,
+    video: VideoRoute,
+    is_transcoding_wanted: bool,
+    audio: AudioProbe,
+    opus: Transcoder<Unit, FromMixer>,
+    /// That transcoder is not started before.
+    opus_from: Instant,
+    has_mixer: bool,
+    video_packetizer: Packetizer,
+    audio_packetizer: Packetizer,
     /// When the stream's time was 0, by the quickest frame so far: no frame seems to come from the
     /// future, and video and audio are played together.
     began_at: Option<std::time::Instant>,
 }
 
-/// Transcoding of video that cannot be sent unchanged.
-#[derive(Default)]
-struct VideoTranscode {
-    is_wanted: bool,
-    transcoder: Option<TranscoderProcess>,
-    /// Something has come of it.
-    is_live: bool,
-    /// The frames from the last key frame on, while there is no worker and they are few. B-frames
-    /// show only after some frames, and the next key frame may be ten seconds away.
-    backlog: Vec<Unit>,
-}
-
-impl VideoTranscode {
-    fn remember(&mut self, unit: &Unit) {
-        match unit {
-            Unit::Video(_) => self.backlog.clear(),
-            Unit::Frame(frame) if frame.kind == MediaKind::Video => {
-                if frame.keyframe || self.backlog.len() == BACKLOG_MAX {
-                    self.backlog.clear();
-                }
-                if frame.keyframe || !self.backlog.is_empty() {
-                    self.backlog.push(unit.clone());
-                }
-            }
-            Unit::Audio(_) | Unit::Frame(_) | Unit::Data(_) => {}
-        }
-    }
-}
-
 impl RtpSource {
-    pub(crate) fn new(stream: StreamName, transcoders: Transcoders) -> Self {
-        let mut audio = Packetizer::new(MediaKind::Audio);
+    /// The source of an ingress, whose video is transcoded whenever it needs to be.
+    pub(crate) fn for_ingress(stream: StreamName, transcoders: &Transcoders) -> Self {
+        Self::new(stream, &transcoders.opus, &transcoders.ingress_video)
+    }
+
+    /// The source of a stream's WHEP viewers.
+    pub(crate) fn for_whep(stream: StreamName, transcoders: &Transcoders) -> Self {
+        Self::new(stream, &transcoders.opus, &transcoders.whep_video)
+    }
+
+    fn new(stream: StreamName, opus_pool: &TranscoderPool, video_pool: &TranscoderPool) -> Self {
+        let mut audio_packetizer = Packetizer::new(MediaKind::Audio);
         let (codec, record) = (AudioCodec::Opus, Bytes::new());
         let opus = AudioConfig { codec, record, rate_hz: 48_000, channels: 2 };
-        audio.push(&Unit::Audio(Arc::new(opus)), &mut Vec::new());
+        audio_packetizer.push(&Unit::Audio(Arc::new(opus)), &mut Vec::new());
         Self {
             stream,
-            transcoders,
-            video_format: Packetizer::new(MediaKind::Video),
-            audio,
-            coding: StreamCodecs::default(),
-            transcoder: None,
-            recode_at: Instant::now() + OPUS_WITHIN,
-            supervisor: Supervisor::new(RESTARTS, exits()),
-            painter: VideoTranscode::default(),
+            video: VideoRoute::new(video_pool.clone()),
+            is_transcoding_wanted: true,
+            audio: AudioProbe::default(),
+            opus: Transcoder::new(opus_pool.clone()),
+            opus_from: Instant::now() + OPUS_WITHIN,
+            has_mixer: opus_pool.has_program(),
+            video_packetizer: Packetizer::new(MediaKind::Video),
+            audio_packetizer,
             began_at: None,
         }
     }
 
-    /// Enables transcoding of unsupported video. It takes a good part of a core.
-    pub(crate) fn with_video_transcoding(mut self) -> Self {
-        self.painter.is_wanted = true;
-        self
+    /// Says whether video that cannot be sent unchanged is worth transcoding.
+    pub(crate) const fn want_transcoding(&mut self, is_wanted: bool) {
+        self.is_transcoding_wanted = is_wanted;
     }
 
-    /// Waits for what is new, with the stream's audio as Opus where that can be had; `None`: the
-    /// stream has ended. Cancel safe.
+    /// Waits for what is new and can be sent, with the stream's audio as Opus where that can be
+    /// had; `None`: the stream has ended. Cancel safe.
     pub(crate) async fn next(&mut self, follower: &mut FrameReader) -> Option<NewUnits> {
-        let mut fresh = tokio::select! {
-            fresh = follower.next() => fresh?,
-            made = next_of(&mut self.transcoder) => {
-                if made.is_none() {
-                    tracing::warn!(stream = %self.stream, "audio transcoder exited");
-                    self.supervisor.failed(true);
-                    self.transcoder = None;
-                }
-                return Some(fresh_of(made));
-            }
-            made = next_of(&mut self.painter.transcoder) => {
-                if made.is_none() {
-                    tracing::warn!(stream = %self.stream, "video transcoder exited");
-                    exits().increment(1);
-                    self.painter = VideoTranscode { is_wanted: false, ..VideoTranscode::default() };
-                }
-                self.painter.is_live |= made.is_some();
-                return Some(fresh_of(made));
-            }
-        };
-        for unit in &fresh.units {
-            self.coding.learn(unit);
-            // Whether there are packets for its codec is known at once.
-            if matches!(unit, Unit::Video(_)) && self.painter.transcoder.is_none() {
-                self.video_format.push(unit, &mut Vec::new());
-            }
+        let mut made = NewUnits::default();
+        tokio::select! {
+            fresh = follower.next() => return Some(self.route(fresh?)),
+            message = self.opus.next() => match message {
+                Some(FromMixer::Opus(frame)) => made.opus.push(frame),
+                Some(_) => {}
+                None => tracing::warn!(stream = %self.stream, "audio transcoder exited"),
+            },
+            unit = self.video.next_transcoded() => match unit {
+                Some(unit) => made.units.push(unit),
+                None => tracing::warn!(stream = %self.stream, "video transcoder exited"),
+            },
         }
-        self.transcode_audio(&fresh);
-        self.transcode_video(&mut fresh);
-        Some(fresh)
+        Some(made)
     }
 
-    /// Transcodes video if enabled and needed; `fresh` then has no video left.
-    fn transcode_video(&mut self, fresh: &mut NewUnits) {
-        if self.painter.transcoder.is_none() && self.painter.is_wanted && self.is_unsupported() {
-            self.painter.transcoder = self.transcoders.start(TranscodeKind::Video);
-            self.painter.is_wanted = self.painter.transcoder.is_some();
-            if let (Some(painter), Some(config)) = (&self.painter.transcoder, &self.coding.video) {
-                painter.push(&Unit::Video(Arc::clone(config)));
-                // A new configuration makes the frames before it useless.
-                if !fresh.units.iter().any(|unit| matches!(unit, Unit::Video(_))) {
-                    self.painter.backlog.iter().for_each(|unit| painter.push(unit));
+    /// Gives the transcoders their part of what the stream has brought, and returns the rest.
+    fn route(&mut self, fresh: NewUnits) -> NewUnits {
+        let mut units = Vec::with_capacity(fresh.units.len());
+        for unit in fresh.units {
+            match unit {
+                Unit::Video(config) => self.video.on_config(config, &mut units),
+                Unit::Frame(frame) if frame.kind == MediaKind::Video => {
+                    self.video.on_frame(frame, &mut units);
                 }
+                Unit::Audio(_) | Unit::Frame(_) => self.route_audio(unit, &mut units),
+                Unit::Data(_) => {}
             }
-            self.painter.backlog.clear();
         }
-        let Some(painter) = &self.painter.transcoder else {
-            if self.painter.is_wanted {
-                fresh.units.iter().for_each(|unit| self.painter.remember(unit));
-            }
-            return;
-        };
-        let is_video = |unit: &Unit| match unit {
-            Unit::Video(_) => true,
-            Unit::Audio(_) | Unit::Data(_) => false,
-            Unit::Frame(frame) => frame.kind == MediaKind::Video,
-        };
-        let (video, others) =
-            std::mem::take(&mut fresh.units).into_iter().partition::<Vec<Unit>, _>(is_video);
-        video.iter().for_each(|unit| painter.push(unit));
-        fresh.units = others;
+
+        self.supervise_opus(!fresh.opus.is_empty());
+        self.video.supervise(self.is_transcoding_wanted);
+        NewUnits { units, opus: fresh.opus }
     }
 
-    /// Whether its video cannot be sent unchanged.
-    fn is_unsupported(&self) -> bool {
-        let state = self.coding.state(self.video_format.codec().is_some());
-        matches!(state, State::Unsupported(IngressFault::Codec | IngressFault::Reordered))
+    fn route_audio(&mut self, unit: Unit, out: &mut Vec<Unit>) {
+        if let Unit::Audio(config) = &unit {
+            self.audio.config = Some(Arc::clone(config));
+        }
+        if !self.audio.is_opus() {
+            self.opus.push(unit);
+        } else if matches!(unit, Unit::Frame(_)) {
+            out.push(unit);
+        }
     }
 
     /// Has AAC transcoded, unless the publisher sends Opus as well.
-    fn transcode_audio(&mut self, fresh: &NewUnits) {
-        let Some(config) = self.coding.aac() else { return self.transcoder = None };
-        if !fresh.opus.is_empty() {
-            self.coding.has_opus = true;
-            self.recode_at = Instant::now() + RESTART_AFTER;
-            return self.transcoder = None;
+    fn supervise_opus(&mut self, has_rendition: bool) {
+        let Some(config) = self.audio.aac() else { return self.opus.stop() };
+        if has_rendition {
+            self.audio.has_opus = true;
+            self.opus_from = Instant::now() + OPUS_ENDED_AFTER;
+            return self.opus.stop();
         }
-        if let Some(transcoder) = &self.transcoder {
-            let is_audio = |unit: &&Unit| match unit {
-                Unit::Audio(_) => true,
-                Unit::Video(_) | Unit::Data(_) => false,
-                Unit::Frame(frame) => frame.kind == MediaKind::Audio,
-            };
-            return fresh.units.iter().filter(is_audio).for_each(|unit| transcoder.push(unit));
+
+        if Instant::now() >= self.opus_from && self.opus.is_due() {
+            self.opus.start(&["opus"], &[Unit::Audio(config)]);
+            self.audio.has_opus = self.opus.is_running();
+        } else {
+            self.audio.has_opus |= self.has_mixer;
         }
-        if Instant::now() < self.recode_at || !self.supervisor.try_start() {
-            self.coding.has_opus |= self.transcoders.worker.is_some();
-            return;
-        }
-        let transcoder = self.transcoders.start(TranscodeKind::Audio);
-        self.coding.has_opus = transcoder.is_some();
-        let Some(transcoder) = transcoder else {
-            self.recode_at = Instant::now() + RESTART_AFTER;
-            return;
-        };
-        transcoder.push(&Unit::Audio(config));
-        self.transcoder = Some(transcoder);
     }
 
     /// Makes packets of what is new: video and audio.
@@ -276,33 +200,46 @@ impl RtpSource {
     ) -> [Vec<InjectedPacket>; 2] {
         let (mut video, mut audio) = (Vec::new(), Vec::new());
         for unit in &fresh.units {
-            self.video_format.push(unit, &mut video);
-            if self.coding.is_opus() && matches!(unit, Unit::Frame(_)) {
-                self.audio.push(unit, &mut audio);
-            }
+            self.video_packetizer.push(unit, &mut video);
+            self.audio_packetizer.push(unit, &mut audio);
         }
         for frame in &fresh.opus {
-            self.audio.push(&Unit::Frame(frame.clone()), &mut audio);
+            self.audio_packetizer.push(&Unit::Frame(frame.clone()), &mut audio);
         }
         [video, audio].map(|packed| packed.into_iter().map(|p| self.timestamp(p, now)).collect())
     }
 
     /// Whether it can be sent, by what has come so far.
     pub(crate) fn state(&self) -> State {
-        match &self.painter {
-            VideoTranscode { is_live: true, .. } => {
-                State::Live { video: true, audio: self.coding.has_audio() }
-            }
-            VideoTranscode { is_wanted: true, .. } if self.is_unsupported() => State::Starting,
-            _ => self.coding.state(self.video_format.codec().is_some()),
-        }
+        let video = match self.video.probe().fitness() {
+            unfit @ VideoFitness::Unfit(_) if self.video.fault().is_some() => unfit,
+            _ if self.video.is_transcoded() => VideoFitness::Fit,
+            VideoFitness::Unfit(_) => VideoFitness::Unknown,
+            other => other,
+        };
+        State::of(video, &self.audio)
+    }
+
+    /// Whether it can be sent without transcoding its video.
+    pub(crate) fn untranscoded_state(&self) -> State {
+        State::of(self.video.probe().fitness(), &self.audio)
+    }
+
+    pub(crate) const fn is_video_transcoded(&self) -> bool {
+        self.video.is_transcoded()
+    }
+
+    /// Why video that needs transcoding does not get it.
+    pub(crate) const fn video_fault(&self) -> Option<TranscoderFault> {
+        self.video.fault()
     }
 
     /// The video codec, width and height in pixels; `None`: no sendable video.
     pub(crate) fn video_format(&self) -> Option<(Codec, u32, u32)> {
-        let size = self.coding.video.as_ref().map(|config| (config.width, config.height));
-        let (width, height) = size.unwrap_or_default();
-        self.video_format.codec().map(|codec| (codec, width, height))
+        let config = self.video.probe().config()?;
+        let codec =
+            if self.video.is_transcoded() { Codec::H264 } else { self.video.probe().codec()? };
+        Some((codec, config.width, config.height))
     }
 
     /// Stamps a packet with its capture time.
@@ -314,28 +251,6 @@ impl RtpSource {
         let PacketizedPayload { seq, time, marker, codec, payload, .. } = packed;
         InjectedPacket { seq, time, marker, codec, live_at: began_at + since, payload }
     }
-}
-
-fn exits() -> metrics::Counter {
-    metrics::counter!("stoa_live_transcoder_exits_total")
-}
-
-/// What a worker made next; nothing ever comes where there is none.
-async fn next_of(transcoder: &mut Option<TranscoderProcess>) -> Option<FromMixer> {
-    match transcoder {
-        Some(transcoder) => transcoder.next().await,
-        None => std::future::pending().await,
-    }
-}
-
-fn fresh_of(made: Option<FromMixer>) -> NewUnits {
-    let mut fresh = NewUnits::default();
-    match made {
-        Some(FromMixer::Unit(unit)) => fresh.units.push(unit),
-        Some(FromMixer::Opus(frame)) => fresh.opus.push(frame),
-        _ => {}
-    }
-    fresh
 }
 
 /// Packets of an injected track, in commands that a media thread does not take long over.

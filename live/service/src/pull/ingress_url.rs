@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use live_core::{hls::PlaylistReader, media::Unit, mp4::OpenDemuxer};
+use live_core::{hls::PlaylistReader, media::Demuxed, mp4::OpenDemuxer};
 use live_origin::{clock::Clock, registry::Publisher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::{
@@ -74,10 +74,10 @@ impl IngressReader {
         matches!(self, Self::Mp4(_) | Self::Stream(PullReader::Flv(_)))
     }
 
-    async fn next(&mut self) -> Result<Unit, PullError> {
+    async fn next(&mut self) -> Result<Demuxed, PullError> {
         match self {
-            Self::Stream(reader) => reader.next().await,
-            Self::Mp4(reader) => reader.next().await,
+            Self::Stream(reader) => reader.next_demuxed().await,
+            Self::Mp4(reader) => reader.next().await.map(Demuxed::Unit),
         }
     }
 }
@@ -138,17 +138,18 @@ impl UrlWorker {
         let mut pace = reader.needs_pacing().then(PlaylistReader::default);
         let clock = Clock::start();
 
-        let mut unit = reader.next().await?;
+        let mut demuxed = reader.next().await?;
         let publisher = publisher.insert(self.pulls.acquire(&stream.into()).await?);
         loop {
-            if let (Some(pace), Unit::Frame(frame)) = (&mut pace, &unit) {
+            if let (Some(pace), Some(dts)) = (&mut pace, demuxed.dts()) {
                 let now = clock.now();
-                sleep(pace.due(now, frame.dts).since(now)).await;
+                sleep(pace.due(now, dts).since(now)).await;
             }
-            if !publisher.push(unit) {
+            if !publisher.ingest(demuxed) {
                 return Err(PullError::TakenOver);
             }
-            unit = reader.next().await?;
+            publisher.wait_for_transcoder().await;
+            demuxed = reader.next().await?;
         }
     }
 }

@@ -5,7 +5,7 @@ use std::{fmt, io, net::SocketAddr, str::FromStr, time::Duration};
 use live_core::{
     flv::{Demuxer, FlvError},
     hls::PlaylistError,
-    media::Unit,
+    media::{Demuxed, Unit},
     mp4::UnplayableFile,
     rtmp::{Target, TargetError},
     ts::TsError,
@@ -214,15 +214,24 @@ impl PullReader {
             Self::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
             Self::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
             Self::Hls(segments) => segments.left_out(),
-            Self::Rtsp(_) => None,
+            Self::Rtsp(player) => player.dropped_audio().map(str::to_owned),
         }
     }
 
-    /// The next piece of the stream.
+    /// The next unit of the stream, for readers that transcode no audio.
     ///
     /// # Errors
     /// It has ended, or is broken.
     pub async fn next(&mut self) -> Result<Unit, PullError> {
+        loop {
+            if let Demuxed::Unit(unit) = self.next_demuxed().await? {
+                return Ok(unit);
+            }
+        }
+    }
+
+    /// The next piece of the stream.
+    pub(super) async fn next_demuxed(&mut self) -> Result<Demuxed, PullError> {
         match self {
             Self::Rtmp(player) => player.next().await?.ok_or(PullError::Ended),
             Self::Rtsp(player) => player.next().await?.ok_or(PullError::Ended),
@@ -230,8 +239,8 @@ impl PullReader {
             Self::Flv(flv) => {
                 let (response, demuxer) = &mut **flv;
                 loop {
-                    if let Some(unit) = demuxer.poll_unit()? {
-                        return Ok(unit);
+                    if let Some(demuxed) = demuxer.poll()? {
+                        return Ok(demuxed);
                     }
                     demuxer.handle_input(&response.chunk().await?.ok_or(PullError::Ended)?);
                 }

@@ -138,13 +138,14 @@ impl PullWorker {
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
         let mut reader = source.open(self.dialer.as_ref(), *self.allows_private.get()).await?;
-        let mut unit = reader.next().await?;
+        let mut demuxed = reader.next_demuxed().await?;
         let publisher = publisher.insert(self.acquire(&stream.into()).await?);
         tracing::info!(%stream, %source, "pull connected");
         state.send_replace(PullState::Live);
         let mut left_out = None;
-        while publisher.push(unit) {
-            unit = reader.next().await?;
+        while publisher.ingest(demuxed) {
+            publisher.wait_for_transcoder().await;
+            demuxed = reader.next_demuxed().await?;
             if reader.left_out() != left_out {
                 left_out = reader.left_out();
                 publisher.set_fault(left_out.clone());
