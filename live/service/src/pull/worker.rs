@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, future::pending, time::Duration};
 
 use live_origin::{
     Dialer, StreamRegistry,
-    registry::{Publisher, StreamError},
+    registry::{Publisher, PublisherSource, StreamError},
     supervisor::{RestartPolicy, Supervisor},
 };
 use parking_lot::Mutex;
@@ -160,7 +160,7 @@ impl PullWorker {
         loop {
             match self.registry.acquire(stream).await {
                 Err(StreamError::Busy) if Instant::now() < give_up_at => sleep(NAME_EVERY).await,
-                acquired => return acquired,
+                acquired => return Ok(acquired?.with_source(PublisherSource::PULL)),
             }
         }
     }

@@ -66,7 +66,8 @@ impl World {
     async fn watch(&self, name: &str, units: Vec<Unit>) -> Result<String, ErrorCode> {
         let publisher = self.registry.publish_as(&name.into()).unwrap();
         units.into_iter().for_each(|unit| assert!(publisher.push(unit)));
-        let viewer = self.whep.watch(&name.into()).map_err(|refusal| refusal.code)?;
+        let seat = self.registry.watch_as(&name.into()).unwrap();
+        let viewer = self.whep.watch(seat).map_err(|refusal| refusal.code)?;
         let (reply, answer) = oneshot::channel();
         let sdp = "this is no description".to_owned();
         viewer.send(ViewerMessage::Offer { sdp, reply }).await.unwrap();
@@ -118,9 +119,6 @@ async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
     let aac = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     let aac = vec![Unit::Audio(Arc::new(aac))];
     assert_eq!(world.watch("aac", aac).await, Err(ErrorCode::UnsupportedRequest));
-    assert!(
-        matches!(world.whep.watch(&"none".into()), Err(r) if r.code == ErrorCode::StreamNotFound)
-    );
 }
 
 #[tokio::test]
