@@ -67,7 +67,7 @@ impl World {
         let publisher = self.registry.publish_as(&name.into()).unwrap();
         units.into_iter().for_each(|unit| assert!(publisher.push(unit)));
         let seat = self.registry.watch_as(&name.into()).unwrap();
-        let viewer = self.whep.watch(seat).map_err(|refusal| refusal.code)?;
+        let viewer = self.whep.watch(seat, "").map_err(|refusal| refusal.code)?;
         let (reply, answer) = oneshot::channel();
         let sdp = "this is no description".to_owned();
         viewer.send(ViewerMessage::Offer { sdp, reply }).await.unwrap();
@@ -115,6 +115,8 @@ async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
     assert_eq!(world.watch("reordered", reordered).await, Err(ErrorCode::UnsupportedRequest));
     let hevc = [vec![video(VideoCodec::Hevc)], plain.to_vec()].concat();
     assert_eq!(world.watch("hevc", hevc).await, Err(ErrorCode::UnsupportedRequest));
+    let faults = world.registry.info(&"hevc".into()).unwrap().faults;
+    assert!(faults.concat().ends_with("stoa-mixer is not installed"), "{faults:?}");
     let record = Bytes::from_static(&[0x11, 0x90]);
     let aac = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     let aac = vec![Unit::Audio(Arc::new(aac))];
