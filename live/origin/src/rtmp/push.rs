@@ -296,7 +296,7 @@ fn hear(client: &mut Client, bytes: &[u8]) -> Result<bool, Fault> {
         match event {
             ClientEvent::Ready => ready = true,
             ClientEvent::Ended => return Err(Fault::Ended),
-            ClientEvent::Unit(_) => {}
+            ClientEvent::Unit(_) | ClientEvent::LegacyAudio(_) => {}
         }
     }
     Ok(ready)
