@@ -86,7 +86,8 @@ impl Forwarder {
     }
 
     /// Gives each target of a stream that is published here a push, and ends the other pushes.
-    /// Returns whether some stay connected for a publisher that may return.
+    /// Returns whether some stay connected without a publisher, to wait for its return or to send
+    /// the rest of its stream.
     fn reconcile(&self) -> bool {
         let mut pushes = self.pushes.lock();
         let state = self.log.state();
@@ -109,9 +110,8 @@ impl Forwarder {
             } else {
                 // A platform takes one connection, so the publisher's new node needs this one gone.
                 let elsewhere = elsewhere.get_or_insert_with(|| self.registry.remote_streams());
-                let may_return =
-                    !elsewhere.contains_key(&stream) && self.registry.read_as(&stream).is_ok();
-                kept.retain(|push| may_return && push.is_live());
+                let has_moved = elsewhere.contains_key(&stream);
+                kept.retain(|push| !has_moved && push.is_live());
                 has_interrupted |= !kept.is_empty();
             }
             if !kept.is_empty() {
