@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { readAnswer } from "../watch/availability";
 import { delayText, droppedText, pictureText } from "../watch/stats";
 import { behindText } from "../watch/past";
-import { parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
+import { attempts, parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
 
 const SIGNATURE = "txSecret=0a1b&txTime=69E1A2B3";
 
@@ -62,4 +62,14 @@ test("figures are short, and say when there are none", () => {
   assert.equal(pictureText(0, 0, 0), "none");
   assert.equal(droppedText(3, 400), "3 of 400");
   assert.equal(droppedText(0, 0), "–");
+});
+
+test("the server is asked to transcode for WebRTC only by choice, or when nothing else plays", () => {
+  const urls = (search: string) => {
+    const place = parsePlace("/watch/a", search);
+    return attempts("", place, place.way, undefined).map(({ url }) => url);
+  };
+  assert.deepEqual(urls(""), ["/whep/live/a?transcode=false", "/live/a.flv", "/live/a.m3u8", "/whep/live/a"]);
+  assert.equal(urls(`?${SIGNATURE}`)[0], `/whep/live/a?${SIGNATURE}&transcode=false`);
+  assert.deepEqual(urls("?way=whep"), ["/whep/live/a"]);
 });

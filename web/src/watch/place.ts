@@ -54,6 +54,26 @@ export function waysToTry(possible: readonly Way[], chosen: Way | undefined, wor
   return worked === undefined ? [...possible] : [worked, ...possible.filter((way) => way !== worked)];
 }
 
+/** One way of playing, and its URL. */
+export interface Attempt {
+  way: Way;
+  url: string;
+}
+
+/**
+ * The attempts at playing, in order. Video with B-frames, or in HEVC, costs the server a transcoder over WebRTC, so
+ * unless the user chose that protocol, the server is asked to transcode only when nothing else plays.
+ */
+export function attempts(origin: string, place: Place, chosen: Way | undefined, worked: Way | undefined): Attempt[] {
+  const attempt = (way: Way) => ({ way, url: streamUrl(origin, place, way) });
+  if (chosen !== undefined) return [attempt(chosen)];
+
+  const transcoded = attempt("whep");
+  const untranscoded = { ...transcoded, url: `${transcoded.url}${place.signature === "" ? "?" : "&"}transcode=false` };
+  const ways = waysToTry(WAYS, undefined, worked);
+  return [...ways.map((way) => (way === "whep" ? untranscoded : attempt(way))), transcoded];
+}
+
 function decode(text: string): string {
   try {
     return decodeURIComponent(text);

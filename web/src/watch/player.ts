@@ -3,7 +3,7 @@
 import { ownBase } from "../core/base";
 import type { Problem } from "../core/problem";
 import { knock } from "./availability";
-import { streamUrl, WAYS, waysToTry, type Place, type Way } from "./place";
+import { attempts, type Attempt, type Place, type Way } from "./place";
 import type { Playing, Start } from "./ways/way";
 
 /** A way that shows nothing within this does not work. WebRTC finds a path at once or never. */
@@ -113,8 +113,8 @@ export class Player {
 
   /** Whether any protocol played before it failed. */
   private async tryWays(turn: number): Promise<boolean> {
-    for (const way of waysToTry(WAYS, this.chosen, this.worked)) {
-      const shown = await this.play(way, turn);
+    for (const attempt of attempts(ownBase(), this.place, this.chosen, this.worked)) {
+      const shown = await this.play(attempt, turn);
       if (turn !== this.turn) return false;
       if (shown) {
         this.become({ kind: "broken" });
@@ -124,14 +124,14 @@ export class Player {
     return false;
   }
 
-  private async play(way: Way, turn: number): Promise<boolean> {
+  private async play({ way, url }: Attempt, turn: number): Promise<boolean> {
     let broke = () => {};
     const over = new Promise<void>((resolve) => (broke = resolve));
     let playing: Playing;
     try {
       const start = await LOAD[way]();
       if (turn !== this.turn) return false;
-      playing = await start(this.video, streamUrl(ownBase(), this.place, way), broke);
+      playing = await start(this.video, url, broke);
     } catch {
       return false;
     }

@@ -1,0 +1,254 @@
+// Tencent Cloud's live streaming API with its own SDK, and a back end that takes its callbacks.
+
+import { strict as assert } from "node:assert";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
+
+import { Balancer } from "../../harness/balancer.mjs";
+import { ok, rest } from "../../harness/chat.mjs";
+import { Cluster } from "../../harness/cluster.mjs";
+import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
+import { until, within } from "../../harness/wait.mjs";
+import { Webhooks } from "../../harness/webhook.mjs";
+import { MpsClient } from "../library/kit/mps.mjs";
+import { push } from "./kit/stream.mjs";
+
+const PUSH_KEY = "a key for publishers, long enough to be one";
+const CALLBACK_KEY = "the callback key";
+const PLACE = { DomainName: "push.example.org", AppName: "live" };
+const EVENT_TYPES = { end: 0, push: 1, recording: 100, screenshot: 200 };
+const DAY_MS = 86_400_000;
+
+/** Two more API keys, each with one grant. */
+const LIBRARIAN = { key: "librarian", secret: "the secret of a key for the library" };
+const DIRECTOR = { key: "director", secret: "the secret of a key for live streams" };
+const env = {
+  STOA_KEYS: `${KEY}: ${SECRET}, ${LIBRARIAN.key}: ${LIBRARIAN.secret}, ${DIRECTOR.key}: ${DIRECTOR.secret}`,
+  STOA_LIVE__PUSH__KEYS: JSON.stringify([PUSH_KEY]),
+  STOA_LIVE__PLAY__OPEN: "true",
+};
+
+const shared = stage({ node: false });
+
+const md5 = (text) => createHash("md5").update(text).digest("hex");
+
+/** A back end as Tencent's documents describe it. It fails a push until an attempt is signed anew. */
+class CallbackBackend {
+  callbacks = [];
+  failed = [];
+
+  static async listen() {
+    const backend = new CallbackBackend();
+    backend.server = createServer((request, response) => {
+      backend.#answer(request, response).catch(() => response.destroy());
+    });
+    await once(backend.server.listen(0, "127.0.0.1"), "listening");
+    backend.url = `http://127.0.0.1:${backend.server.address().port}`;
+    return backend;
+  }
+
+  async #answer(request, response) {
+    const body = await json(request);
+    const isFirstSignature = body.event_type === EVENT_TYPES.push && body.t === (this.failed[0] ?? body).t;
+    if (isFirstSignature) {
+      this.failed.push(body);
+      response.writeHead(503).end();
+      return;
+    }
+
+    this.callbacks.push({ body, path: request.url, type: request.headers["content-type"], at: Date.now() });
+    response.end('{"code":0}');
+  }
+
+  /** The first callback of a kind that `matches`, after its signature is checked. */
+  async heard(kind, matches = () => true) {
+    const isIt = ({ body }) => body.event_type === EVENT_TYPES[kind] && matches(body);
+    const { body, path, type, at } = await until(`the callback ${kind}`, () => this.callbacks.find(isIt));
+
+    assert.equal(body.sign, md5(CALLBACK_KEY + body.t));
+    assert.ok(body.t * 1_000 > at, "the signature has expired");
+    assert.equal(type, "application/json");
+    assert.equal(path, ["push", "end"].includes(kind) ? "/streams" : "/files");
+    return body;
+  }
+
+  /** Sections of a node's configuration that name it, beside a receiver of ordinary webhooks. */
+  sections(webhooks) {
+    const receiver = (path, events) => `
+      [[webhook.tencent]]
+      url = "${this.url}${path}"
+      key = "${CALLBACK_KEY}"
+      events = ${JSON.stringify(events)}
+      app_id = 1250000000
+      domain = "${PLACE.DomainName}"`;
+    return `
+      [key_grants]
+      ${LIBRARIAN.key} = ["library:admin"]
+      ${DIRECTOR.key} = ["roomRecord"]
+      [webhook]
+      urls = ["${webhooks.url}"]
+      api_key = "${KEY}"
+      ${receiver("/streams", ["push", "end"])}
+      ${receiver("/files", ["recording", "screenshot"])}`;
+  }
+
+  async close() {
+    this.server.close();
+    this.server.closeAllConnections();
+  }
+}
+
+/** Starts one node, or a cluster behind one address, with a back end and the SDK. */
+async function platform(size, later) {
+  const backend = later(await CallbackBackend.listen());
+  const webhooks = await Webhooks.listen();
+  later({ close: async () => webhooks.close() });
+  const sections = backend.sections(webhooks);
+
+  let nodes;
+  if (size === 1) {
+    const node = await StoaNode.start({ env, config: sections });
+    later({ log: node.log, close: () => node.stop() });
+    nodes = [node];
+  } else {
+    nodes = later(await Cluster.start(size, () => ({ env, sections }))).all;
+  }
+
+  const front = size === 1 ? nodes[0] : later(await Balancer.start(nodes, { silenceMs: 30_000 }));
+  const sdk = later(new MpsClient({ node: front }, "live"));
+  return { backend, webhooks, nodes, front, sdk };
+}
+
+function encoder(node, stream) {
+  const query = `txSecret=${md5(`${PUSH_KEY}${stream}7FFF0000`)}&txTime=7FFF0000&user=ada`;
+  return push(`rtmp://127.0.0.1:${node.base + 11}/live/${stream}?${query}`, { size: "160x120" });
+}
+
+/** A whole second as the API writes it. */
+const utc = (ms) => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+const beijing = (ms) => new Date(ms + 8 * 3_600_000).toISOString().slice(0, 19).replace("T", " ");
+
+async function controlsAStream(size, stream, later) {
+  const { backend, webhooks, nodes, front, sdk } = await platform(size, later);
+  const auth = { token: await token({ roomRecord: true }, { identity: "backend" }) };
+  const named = { ...PLACE, StreamName: stream };
+  const state = async () => (await sdk.call("DescribeLiveStreamState", named)).StreamState;
+
+  const recording = { ...auth, body: { screenshots: { everySeconds: 1 } } };
+  assert.equal((await rest(front, "PUT", `/streams/${stream}/recording`, recording)).status, 201);
+  assert.equal(await state(), "inactive");
+  await sdk.call("DropLiveStream", named);
+  await sdk.call("ResumeLiveStream", named);
+
+  const first = later(encoder(nodes.at(-1), stream));
+  const started = await backend.heard("push");
+  const { t, sign, event_time, sequence, ...facts } = started;
+  assert.deepEqual(facts, {
+    ...{ event_type: 1, appid: 1250000000, app: PLACE.DomainName, appname: "live", errcode: 0, errmsg: "ok" },
+    ...{ stream_id: stream, channel_id: stream, node: `${size}`, user_ip: "127.0.0.1", stream_param: "user=ada" },
+    ...{ width: 160, height: 120 },
+  });
+  assert.match(sequence, /^[1-9]\d+$/);
+  assert.deepEqual({ ...backend.failed[0], t, sign }, started);
+  await until("the ordinary webhook", () => webhooks.of("stream_started").length > 0);
+
+  assert.equal(await state(), "active");
+  const online = await sdk.call("DescribeLiveStreamOnlineList", PLACE);
+  assert.deepEqual([online.TotalNum, online.TotalPage, online.PageNum, online.PageSize], [1, 1, 1, 10]);
+  const [{ PublishTimeList, ...listed }] = online.OnlineInfo;
+  assert.deepEqual(listed, { ...named, PushToDelay: 0 });
+  assert.ok(PublishTimeList[0].PublishTime <= utc(event_time * 1_000), JSON.stringify(PublishTimeList));
+  assert.equal((await sdk.call("DescribeLiveStreamOnlineList", { StreamName: "other" })).TotalNum, 0);
+
+  const download = async (url) => {
+    const response = await fetch(new URL(url, front.http), { headers: { authorization: `Bearer ${auth.token}` } });
+    return (await response.arrayBuffer()).byteLength;
+  };
+  // The first may be taken before the log has heard of the stream.
+  const screenshot = await backend.heard("screenshot", ({ width }) => width > 0);
+  assert.deepEqual([screenshot.stream_id, screenshot.width, screenshot.height], [stream, 160, 120]);
+  assert.equal(await download(screenshot.pic_full_url), screenshot.file_size);
+
+  assert.match(await sdk.refusal("DropLiveStream", named, LIBRARIAN), /^AuthFailure.UnauthorizedOperation.*roomRecord/);
+  assert.equal((await sdk.send("DropLiveStream", named, DIRECTOR)).error, undefined);
+  await within("the encoder to be disconnected", first.ended);
+  const ended = await backend.heard("end");
+  assert.deepEqual([ended.sequence, ended.errcode, ended.errmsg], [sequence, 10, "disconnected"]);
+  assert.match(ended.push_duration, /^[1-9]\d*$/);
+  assert.equal(await state(), "inactive");
+
+  await rest(front, "DELETE", `/streams/${stream}/recording`, auth);
+  const file = await backend.heard("recording");
+  assert.deepEqual([file.stream_id, file.file_format, file.stream_param], [stream, "mp4", "user=ada"]);
+  assert.equal(file.end_time - file.start_time, file.duration);
+  assert.equal(await download(file.video_url), file.file_size);
+
+  const past = { ...named, ResumeTime: "2018-11-29T19:00:00Z" };
+  assert.match(await sdk.refusal("ForbidLiveStream", past), /^InvalidParameterValue: ResumeTime/);
+  const ResumeTime = utc(Date.now() + DAY_MS);
+  await sdk.call("ForbidLiveStream", { ...named, ResumeTime, Reason: "侵权" });
+  assert.equal(await state(), "forbid");
+  const ban = await ok(front, "GET", `/streams/${stream}/ban`, auth);
+  assert.deepEqual([utc(ban.until + 500), ban.reason], [ResumeTime, "侵权"]);
+  await sdk.call("ResumeLiveStream", named);
+  assert.equal(await state(), "inactive");
+
+  return { backend, nodes, sdk, named, state, sequence };
+}
+
+scenario("Tencent's SDK lists, drops and forbids a stream, and its back end gets the callbacks", shared, async ({ room, later }) => {
+  await controlsAStream(1, room, later);
+});
+
+extended("Tencent's SDK controls a stream through one address of three nodes", shared, async ({ room, later }) => {
+  const { backend, nodes, sdk, named, state, sequence } = await controlsAStream(3, room, later);
+
+  const second = later(encoder(nodes[0], room));
+  const started = await backend.heard("push", (body) => body.sequence !== sequence);
+  assert.equal(await state(), "active");
+
+  await sdk.call("ForbidLiveStream", named);
+  await within("the encoder to be disconnected", second.ended);
+  const ended = await backend.heard("end", (body) => body.sequence === started.sequence);
+  assert.equal(ended.errmsg, "banned");
+  for (const node of nodes) {
+    const refused = later(encoder(node, room));
+    assert.notEqual(await within("the encoder to be refused", refused.ended), 0);
+    assert.match(refused.log.join("\n"), /banned/);
+  }
+});
+
+extended("Tencent's SDK reads the viewers of all nodes for each minute", shared, async ({ room, later }) => {
+  const { backend, nodes, sdk } = await platform(3, later);
+  const since = Date.now() - 120_000;
+  later(encoder(nodes[0], room));
+  await backend.heard("push");
+
+  const leaving = new AbortController();
+  later({ close: async () => leaving.abort() });
+  for (const node of nodes) {
+    const viewer = await until("the stream to play", async () => {
+      const response = await fetch(`${node.http}/live/${room}.flv`, { signal: leaving.signal });
+      return response.ok && response;
+    });
+    viewer.body.pipeTo(new WritableStream()).catch(() => {});
+  }
+
+  const points = async (request, write = beijing) => {
+    const time = { StartTime: write(since), EndTime: write(Date.now()) };
+    return (await sdk.call("DescribeStreamPlayInfoList", { ...time, ...request })).DataInfoList;
+  };
+  const isWatched = ({ Online, Flux }) => Online === 3 && Flux > 0;
+  const watched = await until("a minute with viewers", async () => (await points({ StreamName: room })).find(isWatched), 200_000);
+  assert.match(watched.Time, /^\d{4}-\d\d-\d\d \d\d:\d\d:00$/);
+  assert.ok(Math.abs(watched.Bandwidth - (watched.Flux * 8) / 60) < 1e-9);
+
+  const [beforehand, ...ofAllStreams] = await points({}, utc);
+  assert.deepEqual(beforehand, { Time: utc(since - (since % 60_000)), Online: 0, Flux: 0, Bandwidth: 0 });
+  assert.ok(ofAllStreams.some(isWatched));
+  assert.ok((await points({ StreamName: room, ServiceName: "LEB" })).every(({ Online }) => Online === 0));
+});
