@@ -27,7 +27,7 @@ const DAY_MS = 86_400_000;
 const LIBRARIAN = { key: "librarian", secret: "the secret of a key for the library" };
 const DIRECTOR = { key: "director", secret: "the secret of a key for live streams" };
 const env = {
-  STOA_KEYS: `${KEY}: ${SECRET}, ${LIBRARIAN.key}: ${LIBRARIAN.secret}, ${DIRECTOR.key}: ${DIRECTOR.secret}`,
+  STOA_KEYS: `${KEY}: ${SECRET}\n${LIBRARIAN.key}: ${LIBRARIAN.secret}\n${DIRECTOR.key}: ${DIRECTOR.secret}`,
   STOA_LIVE__PUSH__KEYS: JSON.stringify([PUSH_KEY]),
   STOA_LIVE__PLAY__OPEN: "true",
 };

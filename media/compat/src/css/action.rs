@@ -4,7 +4,12 @@ use live_core::url_signing::is_name;
 use proto::{id::StreamName, time::LogTime};
 use serde_json::Value;
 
-use super::{APP_NAME, online::OnlineQuery, playback::PlaybackQuery, time};
+use super::{
+    APP_NAME,
+    online::OnlineQuery,
+    playback::PlaybackQuery,
+    time::{self, Zone},
+};
 use crate::{
     Buckets, Failure,
     table::{Reader, Table, field, fixed, ignored, include, object},
@@ -50,7 +55,7 @@ impl Action {
             "DropLiveStream" => Self::Disconnect(required_stream(allow(STREAM)?)?),
             "ForbidLiveStream" => Self::Ban {
                 stream: required_stream(allow(FORBID)?)?,
-                until: time::read(given, "ResumeTime")?.map(|(until, _)| until),
+                until: resume_time(given)?,
                 reason: field(given, "Reason")?.unwrap_or_default(),
             },
             "ResumeLiveStream" => Self::LiftBan(required_stream(allow(STREAM)?)?),
@@ -70,6 +75,16 @@ pub(super) fn stream(given: &Value) -> Result<Option<StreamName>, Failure> {
             Err(Failure::new("InvalidParameter.InvalidStreamName", cause).within("StreamName"))
         }
         name => Ok(name.map(StreamName::from)),
+    }
+}
+
+/// Tencent documents it as UTC only, and a guess could lift a ban eight hours early.
+fn resume_time(given: &Value) -> Result<Option<LogTime>, Failure> {
+    match time::read(given, "ResumeTime")? {
+        Some((_, Zone::Beijing)) => {
+            Err(Failure::invalid("it must end in Z, or in another offset").within("ResumeTime"))
+        }
+        until => Ok(until.map(|(until, _)| until)),
     }
 }
 

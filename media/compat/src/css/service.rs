@@ -11,7 +11,7 @@ use proto::{
 };
 use serde_json::{Value, json};
 use state_machine::{
-    stream_bans,
+    stream_bans::{self, Command, StreamBans},
     stream_sessions::{open_sessions, session},
     stream_viewers,
 };
@@ -48,19 +48,16 @@ impl Css {
         match action {
             Action::ListOnline(query) => self.list_online(&query, host).await,
             Action::DescribeState(stream) => {
-                let state = self.read(move |rows| stream_state(rows, stream)).await?;
+                let state = self.read(move |rows| stream_state(rows, &stream)).await?;
                 Ok(json!({"StreamState": state}))
             }
             Action::DescribePlayback(query) => self.describe_playback(&query).await,
-            Action::Disconnect(stream) => {
-                let outcome = self.control.disconnect_publisher(&stream).await;
-                done_or_needless(outcome, ErrorCode::StreamNotFound)
-            }
+            Action::Disconnect(stream) => self.disconnect(stream).await,
             Action::Ban { stream, until, reason } => self.ban(stream, until, reason).await,
-            Action::LiftBan(stream) => {
-                let outcome = self.control.lift(Target::stream(stream)).await.map(drop);
-                done_or_needless(outcome, ErrorCode::NotFound)
-            }
+            Action::LiftBan(stream) => match self.control.lift(Target::stream(stream)).await {
+                Err(error) if error.code != ErrorCode::NotFound => Err(error.into()),
+                Ok(_) | Err(_) => Ok(json!({})),
+            },
         }
     }
 
@@ -79,6 +76,22 @@ impl Css {
         let asked = time.clone();
         let history = self.read(move |rows| stream_viewers::history(rows, &stream, &asked)).await?;
         Ok(query.answer(&time, &history))
+    }
+
+    /// It succeeds for a stream without a publisher, but only if the log agrees that there is none:
+    /// this node may not have heard from the publisher's.
+    async fn disconnect(&self, stream: StreamName) -> Result<Value, Failure> {
+        match self.control.disconnect_publisher(&stream).await {
+            Err(error) if error.code == ErrorCode::StreamNotFound => {}
+            outcome => return Ok(outcome.map(|()| json!({}))?),
+        }
+
+        let name = stream.clone();
+        if self.read(move |rows| is_active(rows, &name)).await? {
+            let command = Command::Disconnect(Target::stream(stream));
+            self.context.log.submit::<StreamBans>(&command).await.map_err(NodeError::from)?;
+        }
+        Ok(json!({}))
     }
 
     async fn ban(
@@ -104,21 +117,16 @@ impl Css {
     }
 }
 
-fn stream_state(rows: &dyn View, stream: StreamName) -> &'static str {
-    let is_active = session(rows, stream.as_str()).is_some_and(|session| is_online(&session));
-    if stream_bans::find(rows, &Target::stream(stream)).is_some() {
+fn stream_state(rows: &dyn View, stream: &StreamName) -> &'static str {
+    if stream_bans::find(rows, &Target::stream(stream.clone())).is_some() {
         "forbid"
-    } else if is_active {
+    } else if is_active(rows, stream) {
         "active"
     } else {
         "inactive"
     }
 }
 
-/// In this API, an action that finds nothing to do succeeds.
-fn done_or_needless(outcome: Result<(), NodeError>, absent: ErrorCode) -> Result<Value, Failure> {
-    match outcome {
-        Err(error) if error.code != absent => Err(error.into()),
-        Ok(()) | Err(_) => Ok(json!({})),
-    }
+fn is_active(rows: &dyn View, stream: &StreamName) -> bool {
+    session(rows, stream.as_str()).is_some_and(|session| is_online(&session))
 }

@@ -64,7 +64,7 @@ fn what_is_wrong_or_not_carried_out_is_refused_by_name() {
         ("ResumeLiveStream", json!({"Reason": "a"}), "UnknownParameter: Reason"),
         (
             "ForbidLiveStream",
-            json!({"StreamName": "a", "ResumeTime": "1800000000"}),
+            json!({"StreamName": "a", "ResumeTime": "2027-01-15 16:00:00"}),
             "InvalidParameterValue: ResumeTime",
         ),
         (
@@ -73,6 +73,7 @@ fn what_is_wrong_or_not_carried_out_is_refused_by_name() {
             "InvalidParameterValue: PageSize",
         ),
         ("DescribeStreamPlayInfoList", json!({}), "MissingParameter: StartTime"),
+        ("DescribeStreamPlayInfoList", json!({"StartTime": "1800000000"}), "InvalidParameterValue"),
         ("DescribeStreamPlayInfoList", two_days, "InvalidParameterValue: EndTime"),
         ("CreateCommonMixStream", json!({}), "UnsupportedOperation"),
     ] {
@@ -82,8 +83,8 @@ fn what_is_wrong_or_not_carried_out_is_refused_by_name() {
 }
 
 #[test]
-fn a_time_without_an_offset_is_that_of_beijing() {
-    for time in ["2027-01-15T08:00:00Z", "2027-01-15 16:00:00", "2027-01-15T09:00:00+01:00"] {
+fn the_end_of_a_ban_may_have_any_offset() {
+    for time in ["2027-01-15T08:00:00Z", "2027-01-15T09:00:00+01:00"] {
         let action = read("ForbidLiveStream", &json!({"StreamName": "a", "ResumeTime": time}));
         let expected = Action::Ban { stream: "a".into(), until: Some(NOW), reason: String::new() };
         assert_eq!(action, Ok(expected), "{time}");
