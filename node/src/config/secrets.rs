@@ -42,7 +42,12 @@ fn secrets(config: &Config) -> Vec<Secret<'_>> {
     });
     let optional = [("chat.secret", &*config.chat.secret), ("sms.secret", &*config.sms.secret.0)];
     let given = optional.into_iter().filter(|(_, secret)| !secret.is_empty());
-    keys.chain(signing).chain(given.map(|(key, secret)| (key.to_owned(), secret))).collect()
+    let callbacks = config.webhook.tencent.iter();
+    let callbacks = callbacks.map(|it| ("a key of webhook.tencent".to_owned(), it.key.as_str()));
+    keys.chain(signing)
+        .chain(callbacks)
+        .chain(given.map(|(key, secret)| (key.to_owned(), secret)))
+        .collect()
 }
 
 /// Refuses secrets and names of keys that are blank, as they come out of a template whose variable
