@@ -213,9 +213,7 @@ async fn audience(
         return Ok(Json(pb::Audience { mixing_disabled, ..Default::default() }));
     };
     let origin = api.config.live.origin.as_ref();
-    let streams = origin.map(|origin| origin.streams()).unwrap_or_default();
-    let stream = streams.into_iter().find(|stream| stream.name == egress.stream);
-    let viewers = stream.map_or(0, |stream| stream.viewers);
-    let viewers = u32::try_from(viewers).unwrap_or(u32::MAX);
+    let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&egress.stream));
+    let viewers = viewers.into_iter().fold(0, u32::saturating_add);
     Ok(Json(pb::Audience { live: true, since: egress.created_at.0, viewers, mixing_disabled }))
 }

@@ -47,9 +47,13 @@ impl Origin for FakeOrigin {
         Box::pin(async { false })
     }
 
+    fn cluster_viewers(&self, stream: &StreamName) -> [u32; 4] {
+        if stream.as_str() == "show" { [1, 2, 14, 0] } else { [0; 4] }
+    }
+
     fn streams(&self) -> Vec<Stream> {
         let (name, node, faults) = ("show".into(), NodeId(1), Vec::new());
-        vec![Stream { name, live: true, viewers: 17, node, pull: None, faults }]
+        vec![Stream { name, live: true, viewers: 5, node, pull: None, faults }]
     }
 
     fn watch<'a>(

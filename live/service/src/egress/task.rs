@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use live_core::worker_protocol::FromMixer;
 use live_origin::{
-    registry::{Publisher, StreamError},
+    registry::{Publisher, PublisherSource, StreamError},
     supervisor::{PipeEvent, RestartPolicy, Supervisor},
 };
 use proto::{
@@ -130,7 +130,7 @@ impl EgressTask {
     async fn publish(&mut self, egress: &Egress) -> Option<Publisher> {
         loop {
             match self.shared.registry.acquire(&egress.stream).await {
-                Ok(publisher) => return Some(publisher),
+                Ok(publisher) => return Some(publisher.with_source(PublisherSource::EGRESS)),
                 Err(StreamError::Busy | StreamError::Banned) => {}
                 Err(refused) => {
                     tracing::warn!(egress = %self.id, %refused, "egress could not publish its stream");

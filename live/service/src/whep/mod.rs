@@ -90,15 +90,16 @@ impl Whep {
         (whep, rest)
     }
 
-    /// Adds an admitted viewer, which leaves when the queue is dropped.
+    /// Adds an admitted viewer, whose URL has `query`. It leaves when the queue is dropped.
     ///
     /// # Errors
     /// The stream has ended.
     pub(crate) fn watch(
         &self,
         seat: registry::Viewer,
+        query: &str,
     ) -> Result<mpsc::Sender<ViewerMessage>, NodeError> {
-        let (feed, state) = self.0.join(seat.name()).map_err(refusal_of)?;
+        let (feed, state) = self.0.join(seat.name(), query).map_err(refusal_of)?;
         let peer = PeerId(self.0.take_id());
         let (events_out, events) = mpsc::channel(MESSAGES_MAX);
         self.0.viewers.lock().insert(peer, events_out);
@@ -159,14 +160,15 @@ impl WhepInner {
     fn join(
         self: &Arc<Self>,
         stream: &StreamName,
+        query: &str,
     ) -> Result<(Arc<RtpFeed>, watch::Receiver<State>), StreamError> {
         let mut feeds = self.feeds.lock();
         if let Some(feed) = feeds.get(stream) {
-            return Ok((Arc::clone(feed), feed.state.subscribe()));
+            return Ok((Arc::clone(feed), feed.subscribe(query)));
         }
         let follower = self.registry.follow_for_viewers(stream)?;
         let feed = Arc::new(RtpFeed::new(stream.clone(), self));
-        let state = feed.state.subscribe();
+        let state = feed.subscribe(query);
         feeds.insert(stream.clone(), Arc::clone(&feed));
         tokio::spawn(FeedTask::new(Arc::clone(self), Arc::clone(&feed)).run(follower));
         Ok((feed, state))
@@ -175,7 +177,7 @@ impl WhepInner {
     /// Forgets a feed: in any case, or only if it has no viewers. Whether it is forgotten.
     fn leave(&self, feed: &RtpFeed, in_any_case: bool) -> bool {
         let mut feeds = self.feeds.lock();
-        let ends = in_any_case || feed.state.receiver_count() == 0;
+        let ends = in_any_case || !feed.has_viewers();
         // A feed that was forgotten may have a successor by now.
         if ends && feeds.get(&feed.stream).is_some_and(|known| std::ptr::eq(&**known, feed)) {
             feeds.remove(&feed.stream);

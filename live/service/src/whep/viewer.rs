@@ -183,9 +183,11 @@ fn unfit(why: &str) -> NodeError {
 /// Why a stream cannot be watched over WebRTC, for those who cannot change it.
 const fn why(fault: IngressFault) -> &'static str {
     match fault {
-        IngressFault::Codec => "the stream's video is neither H.264 nor VP8: play it by FLV or HLS",
+        IngressFault::Codec => {
+            "the stream's video is neither H.264 nor VP8, and is not transcoded: play it by FLV or HLS"
+        }
         IngressFault::Reordered => {
-            "the stream has B-frames, which WebRTC does not support: switch them off in the encoder, or play it by FLV or HLS"
+            "the stream has B-frames, which WebRTC does not support, and is not transcoded: switch them off in the encoder, or play it by FLV or HLS"
         }
         IngressFault::Audio
         | IngressFault::Room
