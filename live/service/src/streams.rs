@@ -132,7 +132,7 @@ impl Origin for Streams {
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
         Box::pin(async move {
             let seat = self.registry.watch(&visit(Protocol::Whep, stream, who)).await;
-            self.whep.watch(seat.map_err(refusal_of)?)
+            self.whep.watch(seat.map_err(refusal_of)?, who.query)
         })
     }
 

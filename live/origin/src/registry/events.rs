@@ -265,6 +265,13 @@ impl Publisher {
         self.update(|current| current.on_air = Some(on_air));
     }
 
+    /// For its last event: viewers may have come since the last check.
+    pub(super) fn record_peak(&self) {
+        let viewers = self.registry.cluster_viewers(self.stream.name.as_str()).total();
+        let mut current = self.stream.events.current.lock();
+        current.peak_viewers = current.peak_viewers.max(viewers);
+    }
+
     fn update(&self, edit: impl FnOnce(&mut CurrentPublisher)) {
         let cache = self.stream.log.read();
         if self.stream.owner.load(Ordering::Relaxed) == self.ticket {

@@ -3,17 +3,19 @@
 use std::{
     fmt,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
 };
 
 use live_core::media::{Frame, Unit};
+use parking_lot::Mutex;
 use proto::{id::StreamName, time::Instant};
 
 use super::{
     StreamRegistry,
     events::PublisherChange,
+    legacy_audio::AacTranscoding,
     remote_streams::PullPermit,
     stream::{FaultStage, Stream},
 };
@@ -29,6 +31,8 @@ pub struct Publisher {
     pub(super) ends_at: Option<Instant>,
     /// Media has arrived and its codecs were logged.
     pub(super) is_coded: AtomicBool,
+    /// Set once it has sent audio that needs transcoding.
+    pub(super) aac: OnceLock<Mutex<AacTranscoding>>,
     /// Set for a pull from another node; held until drop.
     pub(super) _place: Option<PullPermit>,
 }
@@ -114,6 +118,7 @@ impl Publisher {
 
 impl Drop for Publisher {
     fn drop(&mut self) {
+        self.record_peak();
         let now = self.registry.shared.clock.now();
         let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {

@@ -25,10 +25,14 @@ use crate::clock::unix_ms;
 pub enum FaultStage {
     /// What its publisher sends.
     Input,
+    /// The transcoding of its publisher's audio. It is reported as part of the input.
+    AudioTranscoder,
     /// Its segments.
     Hls,
     /// Its files.
     Recording,
+    /// Its video for WebRTC viewers.
+    Whep,
 }
 
 impl FaultStage {
@@ -36,9 +40,10 @@ impl FaultStage {
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Input => "input",
+            Self::Input | Self::AudioTranscoder => "input",
             Self::Hls => "hls",
             Self::Recording => "recording",
+            Self::Whep => "whep",
         }
     }
 }
