@@ -1,5 +1,6 @@
 # Three nodes on one machine, at ports 7880, 7980 and 8080, to try failover and upgrades. They form a cluster by
 # themselves. Set CLUSTER_SECRET in `.env`, besides what compose.yaml needs.
+# RTMP is at the TCP ports 1935, 7991 and 8091, and SRT at the UDP ports 9000, 7991 and 8091.
 name: stoa-cluster
 
 x-node: &node

@@ -4,7 +4,7 @@ name: stoa
 services:
   stoa:
     image: ${IMAGE:?the name that docker load printed}
-    # Clients send media straight to the node's UDP ports.
+    # Clients send media straight to the node's UDP ports, and encoders to 1935 (RTMP), 1936 (RTMPS) and UDP 9000 (SRT).
     network_mode: host
     environment:
       STOA_KEYS: "backend: ${API_SECRET:?the output of openssl rand -hex 32}"

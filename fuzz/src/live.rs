@@ -38,6 +38,7 @@ pub fn flv(data: &[u8]) {
         }
         units
     };
+    mpeg_audio(data);
     let units = read(4_096);
     assert_eq!(units, read(97), "units depend on how their bytes came");
     units.iter().for_each(check);
@@ -92,6 +93,20 @@ pub fn transport_stream(data: &[u8]) {
     }
 }
 
+/// The same bytes as the payloads of MP3 or MP2.
+fn mpeg_audio(data: &[u8]) {
+    let split = |step: usize| {
+        let mut splitter = live_core::mpeg_audio::Splitter::default();
+        let mut frames = Vec::new();
+        for part in data.chunks(step) {
+            splitter.handle_input(live_core::media::Time(0), part);
+            frames.extend(std::iter::from_fn(|| splitter.poll_frame()).map(|frame| frame.data));
+        }
+        frames
+    };
+    assert_eq!(split(4_096), split(97), "frames depend on how their bytes came");
+}
+
 /// Its playlists.
 pub fn hls_playlist(data: &[u8]) {
     if let Ok(Playlist::Media(media)) = read_playlist(&String::from_utf8_lossy(data)) {
@@ -144,7 +159,7 @@ pub fn rtmp_client(data: &[u8]) {
                 match event {
                     ClientEvent::Unit(unit) => check(&unit),
                     ClientEvent::Ready => client.push(audio.as_slice()),
-                    ClientEvent::Ended => {}
+                    ClientEvent::LegacyAudio(_) | ClientEvent::Ended => {}
                 }
             }
         }

@@ -102,7 +102,7 @@ test("a second eviction is refused, and the evicted node comes back on another m
   await kubectl("uncordon", first.spec.nodeName);
 });
 
-test("an upgrade replaces one pod at a time, keeps key and data, and brings TLS, TURN and public addresses", async () => {
+test("an upgrade replaces one pod at a time, keeps key and data, and brings TLS, TURN, RTMPS, SRT and public addresses", async () => {
   const old = await ready();
   const subject = ["-subj", "/CN=stoa.test", "-addext", "subjectAltName=DNS:stoa.test"];
   await plane.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "tls.key", "-out", "tls.crt", ...subject);
@@ -118,6 +118,7 @@ test("an upgrade replaces one pod at a time, keeps key and data, and brings TLS,
     config: "[room]\r\nmax_participants = 7\r\n",
     tls: { secretName: "certificate" },
     turn: { udpPort: 3478, tcpPort: 3478 },
+    live: { rtmpsPort: 1937, srtPort: 9001 },
     service: { type: "LoadBalancer" },
   }));
   await helm("upgrade", "stoa", CHART, "--values=values.yaml");
@@ -128,9 +129,11 @@ test("an upgrade replaces one pod at a time, keeps key and data, and brings TLS,
   assert.equal((await until("a room", () => rooms(pods[0]).createRoom({ name: "new" }))).maxParticipants, 7);
   for (const { metadata, spec, status } of pods) {
     assert.ok(kubelets.containers.get(metadata.uid).output.includes(`addresses=[${publicIPs[spec.nodeName]}]`));
+    assert.match(kubelets.containers.get(metadata.uid).output, /listening for RTMPS.*:1937/);
+    assert.match(kubelets.containers.get(metadata.uid).output, /listening for SRT.*:9001/);
     await plane.run("curl", "--fail", "--cacert", "tls.crt", "--resolve", `stoa.test:7443:${status.podIP}`, "https://stoa.test:7443/healthz");
   }
-  assert.deepEqual((await plane.ok("GET", `${API}/services/stoa`)).spec.ports.map(({ port }) => port).sort(), [1935, 443]);
+  assert.deepEqual((await plane.ok("GET", `${API}/services/stoa`)).spec.ports.map(({ port }) => port).sort(), [1935, 1937, 443, 9001]);
   assert.deepEqual(kubelets.exits, [0, 0, 0, 0]);
 });
 

@@ -40,6 +40,13 @@ tls:
   secretName: ""
   port: 7443
 
+# Ports for encoders, which the Service passes on beside RTMP's 1935; 0: it does not.
+live:
+  # Usually 1936. It needs a certificate, such as tls.secretName.
+  rtmpsPort: 0
+  # Usually 9000. It is UDP, and not every load balancer takes TCP and UDP in one Service.
+  srtPort: 0
+
 service:
   # Plain HTTP serves /metrics without a token. With TLS, the types NodePort and LoadBalancer leave that port out.
   type: ClusterIP

@@ -230,11 +230,15 @@ metrics! {
         Counter stoa_live_viewer_events_dropped_total() "Events that no WHEP viewer took."
         Counter stoa_live_webrtc_viewers_total() "WHEP viewers of streams."
         Counter stoa_live_whip_packets_lost_total() "WHIP packets never received."
+        Counter stoa_live_publisher_events_lost_total()
+            "Changes of publishers beyond 16384 waiting for the log."
+        Counter stoa_live_audiences_unannounced_total()
+            "Watched streams beyond the 6500 whose viewers other nodes learn of, each second."
         Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
         Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
         Counter stoa_live_push_failures_total() "Failed pushes to other servers."
         Counter stoa_live_targets_refused_total() "Targets of streams beyond 1000 on a node."
-        Counter stoa_live_transcoders_refused_total() "Transcoders beyond 64."
+        Counter stoa_live_transcoders_refused_total() "Transcoders beyond their limits."
         Counter stoa_live_transcoder_frames_dropped_total() "Frames not transcoded in time."
         Counter stoa_rtmp_connections_total() "RTMP connections accepted."
         Counter stoa_rtmp_refused_total() "Connections beyond 25000."

@@ -17,6 +17,12 @@ spec:
     - {name: http, port: 7880, targetPort: http}
     {{- end }}
     - {name: rtmp, port: 1935, targetPort: rtmp}
+    {{- with (.Values.live).rtmpsPort }}
+    - {name: rtmps, port: {{ . }}, targetPort: rtmps}
+    {{- end }}
+    {{- with (.Values.live).srtPort }}
+    - {name: srt, port: {{ . }}, targetPort: srt, protocol: UDP}
+    {{- end }}
     {{- if .Values.tls.secretName }}
     - {name: https, port: 443, targetPort: https}
     {{- end }}

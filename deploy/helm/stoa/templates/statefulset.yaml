@@ -83,6 +83,12 @@ spec:
             - {name: STOA_TLS__PORT, value: "{{ .Values.tls.port }}"}
             - {name: STOA_TLS__REDIRECT_PORT, value: "0"}
             {{- end }}
+            {{- with (.Values.live).rtmpsPort }}
+            - {name: STOA_LIVE__RTMPS_PORT, value: "{{ . }}"}
+            {{- end }}
+            {{- with (.Values.live).srtPort }}
+            - {name: STOA_LIVE__SRT_PORT, value: "{{ . }}"}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -90,6 +96,12 @@ spec:
           ports:
             - {name: http, containerPort: {{ $base }}}
             - {name: rtmp, containerPort: {{ ternary 1935 (add $base 11) (eq $base 7880) }}}
+            {{- with (.Values.live).rtmpsPort }}
+            - {name: rtmps, containerPort: {{ . }}}
+            {{- end }}
+            {{- with (.Values.live).srtPort }}
+            - {name: srt, containerPort: {{ . }}, protocol: UDP}
+            {{- end }}
             - {name: mesh, containerPort: {{ add $base 10 }}, protocol: UDP}
             {{- if .Values.tls.secretName }}
             - {name: https, containerPort: {{ .Values.tls.port }}}

@@ -164,6 +164,7 @@ impl<T: Transport> Connection<T> {
                     if !publisher.ingest(demuxed) {
                         return self.refuse(&publisher.eviction().to_string()).await;
                     }
+                    publisher.wait_for_transcoder().await;
                 }
                 Ok(Ok(None)) => {
                     publisher.end();
