@@ -67,15 +67,15 @@ scenario("a recording that is asked for again with another body goes on like tha
 });
 
 scenario("video goes on without unplayable audio, and the listing and one webhook say why", shared, async ({ room, later }) => {
-  await copied(later, "flv", rtmp(room), ["-c:a", "libmp3lame", "-ar", "44100"]);
+  await copied(later, "flv", rtmp(room), ["-c:a", "adpcm_swf", "-ar", "44100"]);
   await until("the stream to be there", async () => (await fetch(`${shared.node.http}/live/${room}.m3u8`)).ok);
   const seen = await probe(`${shared.node.http}/live/${room}.flv`, 2);
   assert.deepEqual(seen.streams.map((one) => one.codec_name), ["h264"]);
   const { lives } = await (await ask("GET", "/streams")).json();
-  assert.match(lives.find(({ stream }) => stream === room).faults.join(), /audio codec 0x2 is not supported/);
+  assert.match(lives.find(({ stream }) => stream === room).faults.join(), /audio codec 0x1 is not supported/);
   await until("the public receiver to accept the webhook", () => shared.webhooks.of("stream_fault").length > 0);
   const reported = shared.webhooks.raw.flatMap(({ body }) => JSON.parse(body).fault ?? []);
   assert.deepEqual(reported.map(({ stream, stage }) => [stream, stage]), [[room, "input"]]);
-  assert.match(reported[0].reason, /audio codec 0x2 is not supported/);
+  assert.match(reported[0].reason, /audio codec 0x1 is not supported/);
   await until("it to be counted", async () => (await shared.node.counted("stoa_webhooks_total", "result", "sent")) === shared.webhooks.raw.length);
 });

@@ -65,7 +65,7 @@ scenario("a viewer who cannot be served is told why", shared, async ({ room, lat
   const reordered = ["-tune", "film", "-bf", "2"];
   const encoder = later(push(rtmp(room), { more: reordered }));
   await isLive(shared.node, room);
-  assert.deepEqual(await post(room), [501, "UnsupportedRequest"]);
+  assert.deepEqual(await post(`${room}?transcode=false`), [501, "UnsupportedRequest"]);
   await encoder.close("SIGTERM");
   await until("the live to have ended", async () => (await post(room))[0] === 410);
 });

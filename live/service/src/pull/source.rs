@@ -5,7 +5,7 @@ use std::{fmt, io, net::SocketAddr, str::FromStr, time::Duration};
 use live_core::{
     flv::{Demuxer, FlvError},
     hls::PlaylistError,
-    media::{Demuxed, Unit},
+    media::{Demuxed, Unit, VideoCodec},
     mp4::UnplayableFile,
     rtmp::{Target, TargetError},
     ts::TsError,
@@ -224,7 +224,14 @@ impl PullReader {
     /// It has ended, or is broken.
     pub async fn next(&mut self) -> Result<Unit, PullError> {
         loop {
-            if let Demuxed::Unit(unit) = self.next_demuxed().await? {
+            let Demuxed::Unit(unit) = self.next_demuxed().await? else { continue };
+            // Only a publisher can use the announcement of a track whose configuration follows.
+            let is_announcement = match &unit {
+                Unit::Video(config) => config.record.is_empty() && config.codec != VideoCodec::Vp8,
+                Unit::Audio(config) => config.record.is_empty(),
+                Unit::Frame(_) | Unit::Data(_) => false,
+            };
+            if !is_announcement {
                 return Ok(unit);
             }
         }
