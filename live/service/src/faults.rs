@@ -1,6 +1,8 @@
 //! Webhooks for streams that lose media.
 
+use live_core::failover::public_name;
 use live_origin::registry::StreamFault;
+use proto::id::StreamName;
 use rooms_webhooks::Webhooks;
 use tokio::sync::broadcast::{Receiver, error::RecvError};
 
@@ -9,6 +11,7 @@ pub(super) async fn report(mut faults: Receiver<StreamFault>, webhooks: Webhooks
     loop {
         match faults.recv().await {
             Ok(StreamFault { stream, stage, reason }) => {
+                let stream = StreamName::from(public_name(stream.as_str()));
                 webhooks.notify_stream_fault(&stream, stage.name(), &reason);
             }
             Err(RecvError::Lagged(missed)) => {

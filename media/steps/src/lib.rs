@@ -22,6 +22,9 @@ pub use self::{
     export::{ExportNames, reference},
     input::{Source, probe},
     presets::presets,
-    step::{EMBEDDED_SUBTITLES_PREFIX, inputs, run, watermark_live},
+    step::{
+        EMBEDDED_SUBTITLES_PREFIX, SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, inputs, run, slate,
+        watermark_live,
+    },
     work::{MadeFile, StepOutcome, StepWork},
 };

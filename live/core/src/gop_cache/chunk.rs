@@ -34,6 +34,7 @@ pub struct Chunk {
     /// How frames are coded before the first configuration in it.
     context: Context,
     start: bool,
+    is_slate: bool,
     until: Time,
     bytes: usize,
     flv: WireBytes,
@@ -54,7 +55,11 @@ impl Chunk {
             }
         }
         let (flv, rtmp) = (WireBytes::default(), WireBytes::default());
-        Self { units, head, context, start, until, bytes, flv, rtmp }
+        Self { units, head, context, start, is_slate: false, until, bytes, flv, rtmp }
+    }
+
+    pub(super) fn of_slate(self, is_slate: bool) -> Self {
+        Self { is_slate, ..self }
     }
 
     /// What is in it.
@@ -78,6 +83,12 @@ impl Chunk {
     #[must_use]
     pub const fn is_start(&self) -> bool {
         self.start
+    }
+
+    /// Whether it is part of a failover's slate, which stands in for the stream's own media.
+    #[must_use]
+    pub const fn is_slate(&self) -> bool {
+        self.is_slate
     }
 
     fn written<'a>(&'a self, written: &'a WireBytes, audio: PlayerAudio, put: Put) -> &'a Bytes {

@@ -105,6 +105,10 @@ pub struct GopCache {
     opened: Time,
     heard_at: Instant,
     opus: unit_reader::Opus,
+    /// Whether what comes now is a failover's slate.
+    is_slate: bool,
+    /// Whether the publisher lets any other replace it.
+    is_yielding: bool,
 }
 
 impl GopCache {
@@ -127,6 +131,8 @@ impl GopCache {
             opened: Time(0),
             heard_at: now,
             opus: unit_reader::Opus::default(),
+            is_slate: false,
+            is_yielding: false,
         }
     }
 
@@ -209,7 +215,7 @@ impl GopCache {
     fn seal(&mut self) -> bool {
         let Some(chunk) = self.open.seal(self.latest.unwrap_or_default()) else { return false };
         self.bytes += chunk.bytes();
-        self.chunks.push_back(Arc::new(chunk));
+        self.chunks.push_back(Arc::new(chunk.of_slate(self.is_slate)));
         self.open = OpenChunk::after(self.video.clone(), self.audio.clone());
         self.evict();
         true
@@ -317,10 +323,25 @@ impl GopCache {
         self.life = PublishState::Ended { since: now };
     }
 
-    /// Whether another publisher may take over: the current one is gone or silent.
+    /// Whether another publisher may take over: the current one is gone, silent or yielding.
     #[must_use]
     pub fn is_free(&self, now: Instant) -> bool {
-        self.life != PublishState::Live || now.since(self.heard_at) >= SILENT_FOR_MAX
+        self.life != PublishState::Live
+            || self.is_yielding
+            || now.since(self.heard_at) >= SILENT_FOR_MAX
+    }
+
+    /// Says whether the current publisher only stands in until another comes.
+    pub const fn set_yielding(&mut self, is_yielding: bool) {
+        self.is_yielding = is_yielding;
+    }
+
+    /// The publisher goes on with another source, whose first frame is `gap` after the latest one.
+    /// Its tracks begin together, however they are coded.
+    pub fn splice(&mut self, gap: Duration, is_slate: bool) {
+        self.finish();
+        self.begin_source(gap);
+        self.is_slate = is_slate;
     }
 
     /// Another publisher goes on. The timeline does too: as much of it passes as time did.
@@ -332,13 +353,25 @@ impl GopCache {
         self.finish();
         self.unbroken = self.end();
         // A frame's length at least, so that two frames never share a time.
-        let passed = now.since(since).max(FRAME);
-        let passed = u64::try_from(passed.as_micros()).unwrap_or(u64::MAX);
+        self.begin_source(now.since(since).max(FRAME));
+        (self.life, self.heard_at) = (PublishState::Live, now);
+        self.is_slate = false;
+        self.is_yielding = false;
+    }
+
+    /// Forgets how the stream is coded, and puts the next frame `gap` after the latest.
+    fn begin_source(&mut self, gap: Duration) {
+        let gap_us = u64::try_from(gap.as_micros()).unwrap_or(u64::MAX);
         let latest = self.latest.unwrap_or_default();
-        self.ingest = Ingest::new(Time(latest.0.saturating_add(passed)));
+        self.ingest = Ingest::new(Time(latest.0.saturating_add(gap_us)));
         (self.video, self.audio) = (None, None);
         self.open = OpenChunk::default();
-        (self.life, self.heard_at) = (PublishState::Live, now);
+    }
+
+    /// Whether the publisher has said that this is the end.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        matches!(self.life, PublishState::Ended { .. })
     }
 
     /// Whether the stream has ended for viewers.

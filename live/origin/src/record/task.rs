@@ -32,6 +32,8 @@ pub(super) struct RecordingTask {
     /// Nothing can be written; tried again then.
     failed_until: Option<Instant>,
     synced_at: Instant,
+    /// Whether the stream is gone, or a slate stands in for it.
+    is_interrupted: bool,
 }
 
 impl RecordingTask {
@@ -51,6 +53,7 @@ impl RecordingTask {
             fault: None,
             failed_until: None,
             synced_at: Instant(0),
+            is_interrupted: false,
         }
     }
 
@@ -69,14 +72,10 @@ impl RecordingTask {
                     let viewer =
                         if has_waited { viewer.from_its_beginning() } else { viewer.from_now() };
                     let is_stopped = self.follow(viewer, &stopped).await;
-                    self.recorder.on_break(unix_ms());
-                    self.write().await;
                     if is_stopped {
                         break;
                     }
-                    if let Some(ending) = self.recorder.pending_finalization() {
-                        self.disk.interrupt(&self.shared, &self.subject, ending);
-                    }
+                    self.interrupt().await;
                 }
                 Err(_) => {
                     self.recorder.expire(unix_ms());
@@ -108,12 +107,32 @@ impl RecordingTask {
     }
 
     async fn push(&mut self, chunk: &Chunk, behind: Duration) {
+        // A slate is coded differently, so recording it would split the file at every outage.
+        if chunk.is_slate() {
+            self.interrupt().await;
+            self.recorder.expire(unix_ms());
+            return self.write().await;
+        }
+
+        self.is_interrupted = false;
         let wall_ms = unix_ms_before(behind);
         for unit in chunk.units() {
             self.recorder.push(unit.clone(), wall_ms);
         }
         self.report_fault();
         self.write().await;
+    }
+
+    /// Writes all that has come, and leaves the file open for the encoder's return.
+    async fn interrupt(&mut self) {
+        if mem::replace(&mut self.is_interrupted, true) {
+            return;
+        }
+        self.recorder.on_break(unix_ms());
+        self.write().await;
+        if let Some(ending) = self.recorder.pending_finalization() {
+            self.disk.interrupt(&self.shared, &self.subject, ending);
+        }
     }
 
     /// Says once why nothing of the stream is recorded, if its configuration is to blame.

@@ -10,6 +10,7 @@ mod layers;
 mod live;
 mod prepare;
 mod segments;
+mod slate;
 mod text_tracks;
 
 use std::collections::BTreeSet;
@@ -20,7 +21,11 @@ use media_model::{
     step::{PictureFilters, Step, Watermark},
 };
 
-pub use self::{live::watermark_live, text_tracks::EMBEDDED_SUBTITLES_PREFIX};
+pub use self::{
+    live::watermark_live,
+    slate::{SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, slate},
+    text_tracks::EMBEDDED_SUBTITLES_PREFIX,
+};
 use crate::{
     plan::unfit,
     work::{MadeFile, StepOutcome, StepWork},

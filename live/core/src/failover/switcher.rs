@@ -1,0 +1,322 @@
+//! The switcher: decides which source is on air, and makes one stream of them.
+
+use std::{collections::VecDeque, sync::Arc, time::Duration};
+
+use proto::time::Instant;
+
+use super::{
+    Format, Input, Link, Slate, SlateSupply, Source,
+    feed::Feed,
+    format::Configs,
+    slate::SlatePlayer,
+    timeline::{Offset, Timeline},
+};
+use crate::media::{Frame, Unit};
+
+/// The slate waits this long for the key frame of an encoder that works: a short freeze is better
+/// than a glimpse of the slate.
+const KEY_FRAME_WITHIN: Duration = Duration::from_secs(10);
+
+/// When a switcher switches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Policy {
+    /// How long after the last frame of an encoder the slate begins.
+    pub slate_after: Duration,
+    /// How long the slate stands in before the stream ends.
+    pub slate_for_max: Duration,
+    /// Whether the slate also follows an encoder that has stopped cleanly.
+    pub covers_stop: bool,
+    /// How long the primary must work before it replaces a working backup.
+    pub switch_back_after: Duration,
+}
+
+/// What a switcher has decided.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// A source goes on air. Its configurations and a key frame follow.
+    Switch {
+        /// The source, which is the former one if that had to begin anew.
+        source: Source,
+        /// `Some`: it is coded differently, or a slate begins or ends. Its first frame is decoded
+        /// so long after the latest one.
+        splice: Option<Duration>,
+    },
+    /// The next piece of the stream.
+    Unit(Unit),
+    /// The stream has ended.
+    Ended,
+    /// No source is left. Viewers wait as for any interrupted publisher.
+    Interrupted,
+}
+
+/// Makes one stream of two encoders and a slate.
+///
+/// Give it what is new with the `set_*` and `handle_*` methods, call [`Self::handle_timeout`] at
+/// least ten times a second, or at its frame rate while the slate is on air, and drain
+/// [`Self::poll_output`] after each.
+#[derive(Debug)]
+pub struct Switcher {
+    policy: Policy,
+    primary: Feed,
+    backup: Feed,
+    slate: SlateSupply,
+    air: Air,
+    timeline: Timeline,
+    /// The configurations that the output has.
+    sent: Configs,
+    /// That of the latest encoder on air.
+    format: Option<Format>,
+    out: VecDeque<Output>,
+}
+
+/// What is on air.
+#[derive(Debug)]
+enum Air {
+    Off,
+    /// An encoder. It stays on air through a failure, until another source is ready.
+    Input(Input, Offset),
+    /// An encoder whose clock was lost, and which goes on at a key frame.
+    Detached(Input),
+    /// A slate, and since when one has been on air.
+    Slate(SlatePlayer, Offset, Instant),
+}
+
+impl Switcher {
+    /// A switcher whose stream begins with the first key frame of an input.
+    #[must_use]
+    pub fn new(policy: Policy) -> Self {
+        Self {
+            policy,
+            primary: Feed::default(),
+            backup: Feed::default(),
+            slate: SlateSupply::Missing,
+            air: Air::Off,
+            timeline: Timeline::default(),
+            sent: Configs::default(),
+            format: None,
+            out: VecDeque::new(),
+        }
+    }
+
+    /// A switcher that takes over a stream of this format from one that has died.
+    #[must_use]
+    pub fn resume(policy: Policy, now: Instant, format: Format) -> Self {
+        let air = Air::Detached(Input::Primary);
+        Self { air, timeline: Timeline::resumed(now), format: Some(format), ..Self::new(policy) }
+    }
+
+    /// Changes the policy, also for a slate that is on air.
+    pub fn set_policy(&mut self, policy: Policy) {
+        self.policy = policy;
+    }
+
+    /// Says whether there is a slate, which must have the codecs of [`Self::format`].
+    pub fn set_slate(&mut self, slate: SlateSupply) {
+        self.slate = slate;
+    }
+
+    /// Says how an input's encoder is connected.
+    pub const fn set_link(&mut self, input: Input, link: Link) {
+        self.feed_mut(input).link = link;
+    }
+
+    /// An input is read anew, and its timestamps need not go on from the former ones.
+    pub fn handle_reopened(&mut self, input: Input) {
+        *self.feed_mut(input) = Feed::default();
+        self.set_link(input, Link::Connected);
+        if matches!(self.air, Air::Input(on_air, _) if on_air == input) {
+            self.air = Air::Detached(input);
+        }
+    }
+
+    /// Takes the next unit of an input.
+    pub fn handle_unit(&mut self, now: Instant, input: Input, unit: Unit) {
+        let offset = match self.air {
+            Air::Input(on_air, offset) if on_air == input => Some(offset),
+            Air::Off | Air::Input(..) | Air::Detached(_) | Air::Slate(..) => None,
+        };
+        match (unit, offset) {
+            (Unit::Frame(frame), Some(offset)) => {
+                self.feed_mut(input).hear(now, &frame);
+                self.send_changed_configs(input);
+                self.send_frame(now, offset, frame);
+            }
+            (Unit::Frame(frame), None) => {
+                self.feed_mut(input).hear(now, &frame);
+                self.feed_mut(input).keep(now, frame);
+                self.switch_to_better_input(now);
+            }
+            (data @ Unit::Data(_), Some(_)) => self.out.push_back(Output::Unit(data)),
+            (Unit::Data(_), None) => {}
+            (config @ (Unit::Video(_) | Unit::Audio(_)), _) => {
+                self.feed_mut(input).configure(now, &config);
+            }
+        }
+    }
+
+    /// Lets time pass.
+    pub fn handle_timeout(&mut self, now: Instant) {
+        self.switch_to_better_input(now);
+        match self.air {
+            Air::Off => {}
+            Air::Input(input, _) if self.feed(input).works(now) => {}
+            Air::Input(input, _) | Air::Detached(input) => self.on_outage(now, input),
+            Air::Slate(_, _, since) => self.continue_slate(now, since),
+        }
+    }
+
+    /// What comes next.
+    pub fn poll_output(&mut self) -> Option<Output> {
+        self.out.pop_front()
+    }
+
+    /// The format of the latest encoder on air; `None`: the stream is off.
+    #[must_use]
+    pub const fn format(&self) -> Option<Format> {
+        self.format
+    }
+
+    /// Whether the backup is kept off air, because its codecs are not the stream's.
+    #[must_use]
+    pub fn refuses_backup(&self) -> bool {
+        let backup = self.backup.configs.format();
+        self.backup.link == Link::Connected
+            && self.format.is_some_and(|format| !backup.has_codecs_of(format))
+    }
+
+    fn switch_to_better_input(&mut self, now: Instant) {
+        let is_better = |input: &Input| match (&self.air, *input) {
+            (Air::Input(Input::Backup, _), Input::Primary) if self.backup.works(now) => {
+                self.primary.steady_for(now) >= self.policy.switch_back_after
+            }
+            (Air::Input(on_air, _), _) => !self.feed(*on_air).works(now),
+            (Air::Off | Air::Detached(_) | Air::Slate(..), _) => true,
+        };
+        let is_ready = |input: &Input| self.feed(*input).has_start() && self.can_use(now, *input);
+        let Some(input) = Input::ALL.into_iter().filter(is_ready).find(is_better) else { return };
+        let Some(start) = self.feed_mut(input).take_start() else { return };
+
+        let configs = self.feed(input).configs.clone();
+        let offset = self.timeline.offset(&start.key_frame, start.arrived_at);
+        self.format = Some(configs.format());
+        self.begin(Source::Input(input), configs, offset);
+        self.air = Air::Input(input, offset);
+        for frame in [start.key_frame].into_iter().chain(start.rest) {
+            self.send_frame(start.heard_at, offset, frame);
+        }
+    }
+
+    /// The encoder that is on air does not work, and no other is ready.
+    fn on_outage(&mut self, now: Instant, input: Input) {
+        let silent_for = self.timeline.silent_for(now);
+        let has_stopped = self.feed(input).link == Link::Stopped;
+        let is_slate_due = silent_for >= self.policy.slate_after;
+
+        if Input::ALL.into_iter().any(|other| self.can_use(now, other)) {
+            let is_overdue = is_slate_due && silent_for >= KEY_FRAME_WITHIN;
+            if let (SlateSupply::Ready(slate), true) = (&self.slate, is_overdue) {
+                self.begin_slate(now, Arc::clone(slate), now);
+            }
+            return;
+        }
+
+        let is_connected = self.primary.link == Link::Connected
+            || (self.backup.link == Link::Connected && !self.refuses_backup());
+        let waits_max = self.policy.slate_after.saturating_add(self.policy.slate_for_max);
+        match &self.slate {
+            _ if has_stopped && !self.policy.covers_stop => self.go_off(Output::Ended),
+            SlateSupply::Ready(slate) if is_slate_due => {
+                self.begin_slate(now, Arc::clone(slate), now);
+            }
+            SlateSupply::Coming if silent_for >= waits_max => self.go_off(Output::Ended),
+            SlateSupply::Missing if has_stopped => self.go_off(Output::Ended),
+            SlateSupply::Missing if !is_connected => self.go_off(Output::Interrupted),
+            SlateSupply::Ready(_) | SlateSupply::Coming | SlateSupply::Missing => {}
+        }
+    }
+
+    /// Puts a slate on air. A slate has been on air `since` that time.
+    fn begin_slate(&mut self, now: Instant, slate: Arc<Slate>, since: Instant) {
+        let configs = slate.configs.clone();
+        let mut player = SlatePlayer::new(slate, now);
+        let Some(key_frame) = player.poll_frame(now) else { return };
+
+        let offset = self.timeline.offset(&key_frame, now);
+        self.begin(Source::Slate, configs, offset);
+        self.air = Air::Slate(player, offset, since);
+        self.send_frame(now, offset, key_frame);
+    }
+
+    fn continue_slate(&mut self, now: Instant, since: Instant) {
+        if now.since(since) >= self.policy.slate_for_max || self.slate == SlateSupply::Missing {
+            return self.go_off(Output::Ended);
+        }
+        if let (SlateSupply::Ready(slate), Air::Slate(player, ..)) = (&self.slate, &self.air)
+            && !Arc::ptr_eq(slate, &player.slate)
+        {
+            return self.begin_slate(now, Arc::clone(slate), since);
+        }
+
+        while let Air::Slate(player, offset, _) = &mut self.air
+            && let Some(frame) = player.poll_frame(now)
+        {
+            let offset = *offset;
+            self.send_frame(now, offset, frame);
+        }
+    }
+
+    /// Announces a source that replaces the one on air.
+    fn begin(&mut self, source: Source, configs: Configs, offset: Offset) {
+        let is_spliced = match self.air {
+            Air::Off => false,
+            Air::Slate(..) => true,
+            Air::Input(..) | Air::Detached(_) => source == Source::Slate || configs != self.sent,
+        };
+        let splice = is_spliced.then(|| self.timeline.gap_before(offset));
+        self.out.push_back(Output::Switch { source, splice });
+        self.out.extend(configs.units().map(Output::Unit));
+        self.sent = configs;
+    }
+
+    fn go_off(&mut self, how: Output) {
+        self.out.push_back(how);
+        self.air = Air::Off;
+        self.timeline = Timeline::default();
+        self.format = None;
+    }
+
+    /// Passes on how the encoder that is on air codes its tracks, if that has changed.
+    fn send_changed_configs(&mut self, input: Input) {
+        if self.feed(input).configs != self.sent {
+            self.sent = self.feed(input).configs.clone();
+            self.format = Some(self.sent.format());
+            self.out.extend(self.sent.units().map(Output::Unit));
+        }
+    }
+
+    fn send_frame(&mut self, now: Instant, offset: Offset, frame: Frame) {
+        let Some(frame) = self.timeline.place(now, offset, frame) else { return };
+        self.out.push_back(Output::Unit(Unit::Frame(frame)));
+        self.primary.forget_start();
+        self.backup.forget_start();
+    }
+
+    /// Whether an input could go on air at its next key frame.
+    fn can_use(&self, now: Instant, input: Input) -> bool {
+        self.feed(input).works(now) && !(input == Input::Backup && self.refuses_backup())
+    }
+
+    const fn feed(&self, input: Input) -> &Feed {
+        match input {
+            Input::Primary => &self.primary,
+            Input::Backup => &self.backup,
+        }
+    }
+
+    const fn feed_mut(&mut self, input: Input) -> &mut Feed {
+        match input {
+            Input::Primary => &mut self.primary,
+            Input::Backup => &mut self.backup,
+        }
+    }
+}

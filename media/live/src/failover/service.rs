@@ -1,0 +1,141 @@
+//! The service: sets, reads and deletes failovers.
+
+use std::sync::Arc;
+
+use live_core::{
+    failover::{Input, Link, Source},
+    url_signing::is_name,
+};
+use live_origin::StreamRegistry;
+use media_api::{Endpoints, Error, MediaContext, Scope, invalid};
+use media_library::Library;
+use media_sandbox::Sandbox;
+use platform_log::jobs::Runner;
+use proto::{
+    error::{ErrorCode, NodeError},
+    level::Level,
+};
+use state_machine::jobs::{self, Job, JobId, Jobs, Policy};
+
+use super::{
+    job::{FailoverJob, Spec},
+    model::{Failover, FailoverSettings, FailoverStatus},
+    rest,
+    slates::Slates,
+    switchers::Switchers,
+};
+
+/// The failovers of the cluster's streams, on one node. Cheap to clone.
+#[derive(Clone)]
+pub struct Failovers {
+    pub(super) context: MediaContext,
+    registry: StreamRegistry,
+    slates: Arc<Slates>,
+    switchers: Arc<Switchers>,
+    runner: Runner,
+}
+
+impl Failovers {
+    /// Starts it. From now on, the encoders of a stream with a failover publish to its inputs.
+    #[must_use]
+    pub fn start(
+        context: &MediaContext,
+        registry: StreamRegistry,
+        sandbox: &Sandbox,
+        library: &Library,
+    ) -> Self {
+        let slates = Arc::new(Slates::new(sandbox.clone(), library.clone()));
+        let switchers = Switchers::start(&context.log, &registry, &slates);
+        let runner = Runner::start(&context.log, Arc::clone(&switchers));
+        Self { context: context.clone(), registry, slates, switchers, runner }
+    }
+
+    /// Its REST API.
+    #[must_use]
+    pub fn endpoints(&self) -> Endpoints<()> {
+        rest::endpoints().with_state(self.clone())
+    }
+
+    /// Gives its streams to other nodes.
+    pub async fn stop(&self) {
+        // In this order, the log does not learn that the streams are off, and their slates go on.
+        self.runner.stop().await;
+        self.switchers.stop();
+    }
+
+    pub(super) async fn set(
+        &self,
+        stream: &str,
+        scope: Scope,
+        settings: FailoverSettings,
+    ) -> Result<Failover, Error> {
+        if !is_name(stream) {
+            return Err(Error::field("stream", "a name has letters, digits, _, - and ."));
+        }
+        settings.check().map_err(invalid)?;
+        self.catch_up().await?;
+        if let Some(source) = &settings.slate {
+            self.slates.check(&scope, source, self.context.log.reachable().len() <= 1).await?;
+        }
+
+        let spec = serde_json::to_string(&Spec { scope, settings }).map_err(|_| Error::Internal)?;
+        let command = jobs::put::<FailoverJob>(stream, &spec, Policy::default());
+        self.context.submit::<Jobs>(&command).await?;
+        self.switchers.reload();
+        self.find(stream)
+    }
+
+    pub(super) async fn read(&self, stream: &str) -> Result<Failover, Error> {
+        self.catch_up().await?;
+        self.find(stream)
+    }
+
+    pub(super) async fn delete(&self, stream: &str) -> Result<Failover, Error> {
+        let failover = self.read(stream).await?;
+        self.context.submit::<Jobs>(&jobs::remove::<FailoverJob>(stream)).await?;
+        self.switchers.reload();
+        Ok(failover)
+    }
+
+    /// Waits until this node knows what any node has acknowledged.
+    async fn catch_up(&self) -> Result<(), NodeError> {
+        // The node of an older program would let an encoder take the switcher's name.
+        let log = &self.context.log;
+        if log.level() < Level::STORE {
+            let cause = format!("needs level {}, the cluster has {}", Level::STORE, log.level());
+            return Err(NodeError::new(ErrorCode::FeatureNotYet, cause));
+        }
+        log.linearizable().await
+    }
+
+    fn find(&self, stream: &str) -> Result<Failover, Error> {
+        let state = self.context.log.state();
+        let job = state.jobs.get(&JobId::of::<FailoverJob>(stream)).ok_or(Error::NotFound)?;
+        let Spec { settings, .. } = Spec::of(job).ok_or(Error::Internal)?;
+        Ok(Failover { stream: stream.into(), settings, status: self.status(job) })
+    }
+
+    fn status(&self, job: &Job) -> FailoverStatus {
+        let stream = job.id.name.as_str();
+        let is_connected =
+            |input: &Input| self.registry.link_of(&input.of_stream(stream)) == Link::Connected;
+        let encoders = Input::ALL.into_iter().filter(is_connected);
+        let encoders = encoders.map(|input| Source::Input(input).into()).collect();
+
+        let here = self.switchers.progress(stream).map(|it| (self.context.log.node(), it));
+        let reported = || {
+            let lease = job.lease()?;
+            let report = job.checkpoint::<FailoverJob>().filter(|it| it.epoch == lease.epoch)?;
+            Some((lease.node, report.progress?))
+        };
+        match here.or_else(reported) {
+            Some((node, progress)) => FailoverStatus {
+                on_air: progress.on_air.map(Into::into),
+                node: Some(node.0),
+                encoders,
+                faults: progress.faults,
+            },
+            None => FailoverStatus { encoders, ..FailoverStatus::default() },
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Keeps the slate of one stream ready, in the format that the stream has now.
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::FutureExt as _;
+use live_core::failover::{Format, Slate, SlateSupply};
+use media_model::{Fault, FaultKind};
+use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::{job::Spec, model::SlateSource, slates::Slates};
+
+/// WebRTC senders change their size often. The slate follows one that has lasted so long.
+const SETTLES_WITHIN: Duration = Duration::from_secs(5);
+/// A slate that could not be made is tried again after so long.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// Has a stream's slate encoded before it is needed.
+pub(super) struct SlateKeeper {
+    slates: Arc<Slates>,
+    /// The format that the stream has, and since when.
+    latest: Option<(Format, Instant)>,
+    /// What the slate is, or will be, made of and for.
+    source: Option<SlateSource>,
+    format: Option<Format>,
+    making: Option<AbortOnDropHandle<Result<Arc<Slate>, Fault>>>,
+    /// The slate; while one of another size is made, the former.
+    ready: Option<Arc<Slate>>,
+    fault: Option<Fault>,
+}
+
+impl SlateKeeper {
+    pub(super) const fn new(slates: Arc<Slates>) -> Self {
+        Self {
+            slates,
+            latest: None,
+            source: None,
+            format: None,
+            making: None,
+            ready: None,
+            fault: None,
+        }
+    }
+
+    /// The slate of a failover whose stream has this format. Call it regularly.
+    pub(super) fn supply(&mut self, spec: Option<&Spec>, format: Option<Format>) -> SlateSupply {
+        let source = spec.and_then(|spec| spec.settings.slate.as_ref());
+        let format = self.settle(format);
+        if source != self.source.as_ref() || format != self.format {
+            if source != self.source.as_ref() || !is_resized(self.format, format) {
+                self.ready = None;
+            }
+            self.source = source.cloned();
+            self.format = format;
+            self.fault = None;
+            self.make(spec, Duration::ZERO);
+        }
+
+        if let Some(made) = self.making.as_mut().and_then(|making| making.now_or_never()) {
+            self.making = None;
+            match made.unwrap_or_else(|error| Err(Fault::new(FaultKind::WorkerDied, error))) {
+                Ok(slate) => {
+                    self.ready = Some(slate);
+                    self.fault = None;
+                }
+                Err(fault) => {
+                    metrics::counter!("stoa_live_slate_failures_total").increment(1);
+                    self.fault = Some(fault);
+                    self.make(spec, RETRY_AFTER);
+                }
+            }
+        }
+
+        match &self.ready {
+            Some(slate) => SlateSupply::Ready(Arc::clone(slate)),
+            None if self.making.is_some() && self.fault.is_none() => SlateSupply::Coming,
+            None => SlateSupply::Missing,
+        }
+    }
+
+    /// The format that a slate would have.
+    pub(super) const fn settled_format(&self) -> Option<Format> {
+        self.format
+    }
+
+    /// Why there is no slate.
+    pub(super) fn fault(&self) -> Option<String> {
+        self.fault.as_ref().map(|fault| format!("the slate cannot be made: {fault}"))
+    }
+
+    /// The format for a stream that has this one now.
+    fn settle(&mut self, format: Option<Format>) -> Option<Format> {
+        let now = Instant::now();
+        let unchanged = self.latest.filter(|(latest, _)| Some(*latest) == format);
+        self.latest = unchanged.or_else(|| format.map(|format| (format, now)));
+
+        let is_fresh = self.latest.is_some_and(|(_, since)| now - since < SETTLES_WITHIN);
+        if is_fresh && is_resized(self.format, format) { self.format } else { format }
+    }
+
+    /// Begins to make the slate after a pause, if one is wanted.
+    fn make(&mut self, spec: Option<&Spec>, pause: Duration) {
+        self.making = None;
+        let (Some(spec), Some(source), Some(format)) = (spec, self.source.clone(), self.format)
+        else {
+            return;
+        };
+        let slates = Arc::clone(&self.slates);
+        let scope = spec.scope.clone();
+        self.making = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+            sleep(pause).await;
+            slates.get(&scope, &source, format).await
+        })));
+    }
+}
+
+/// Whether two formats differ in nothing but their size.
+fn is_resized(before: Option<Format>, after: Option<Format>) -> bool {
+    let without_size = |format: Format| (format.video.map(|video| video.codec), format.audio);
+    before.zip(after).is_some_and(|(before, after)| without_size(before) == without_size(after))
+}

@@ -1,0 +1,236 @@
+//! The switchers of this node: starts them where they are due, and reports them to the log.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use live_core::failover::{Format, Input, Source};
+use live_origin::StreamRegistry;
+use parking_lot::Mutex;
+use platform_log::{
+    LogClient, Update,
+    jobs::{Attempt, AttemptEnd, Worker},
+};
+use proto::id::StreamName;
+use state_machine::jobs::{JobId, JobKind as _, Jobs};
+use tokio::{
+    sync::watch,
+    time::{MissedTickBehavior, interval},
+};
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+
+use super::{
+    job::{FailoverJob, Progress, Report, Spec},
+    slates::Slates,
+    switching::{Switching, switches},
+};
+
+/// Interval for looking for streams whose switcher on another node has gone.
+const CHECK_EVERY: Duration = Duration::from_millis(100);
+
+/// Follows the cluster's failovers.
+pub(super) struct Switchers {
+    log: LogClient,
+    registry: StreamRegistry,
+    slates: Arc<Slates>,
+    entries: Mutex<BTreeMap<StreamName, Entry>>,
+    stopped: CancellationToken,
+}
+
+/// A failover on this node.
+struct Entry {
+    /// `None`: it was deleted, and its switcher goes on until the encoder has its name back.
+    spec: watch::Sender<Option<Arc<Spec>>>,
+    /// `None`: no switcher here publishes the stream.
+    progress: watch::Sender<Option<Progress>>,
+    task: Option<AbortOnDropHandle<()>>,
+    /// The epoch of the latest report of this process.
+    reported_epoch: Option<u64>,
+}
+
+impl Switchers {
+    pub(super) fn start(
+        log: &LogClient,
+        registry: &StreamRegistry,
+        slates: &Arc<Slates>,
+    ) -> Arc<Self> {
+        for source in Input::ALL.map(Source::Input).into_iter().chain([Source::Slate]) {
+            switches(source).increment(0);
+        }
+        let switchers = Arc::new(Self {
+            log: log.clone(),
+            registry: registry.clone(),
+            slates: Arc::clone(slates),
+            entries: Mutex::default(),
+            stopped: CancellationToken::new(),
+        });
+        tokio::spawn(Arc::clone(&switchers).follow());
+        switchers
+    }
+
+    /// Ends them. Viewers wait for another node's.
+    pub(super) fn stop(&self) {
+        self.stopped.cancel();
+        self.entries.lock().clear();
+    }
+
+    /// The state of a stream's switcher, if it is here.
+    pub(super) fn progress(&self, stream: &str) -> Option<Progress> {
+        self.entries.lock().get(stream)?.progress.borrow().clone()
+    }
+
+    /// Reads the failovers from the log.
+    pub(super) fn reload(&self) {
+        let mut entries = self.entries.lock();
+        let state = self.log.state();
+        let specs: BTreeMap<StreamName, Arc<Spec>> = state
+            .jobs
+            .of_kind(FailoverJob::KIND)
+            .filter_map(|job| Some((job.id.name.as_str().into(), Arc::new(Spec::of(job)?))))
+            .collect();
+
+        for stream in specs.keys() {
+            entries.entry(stream.clone()).or_insert_with(Entry::new);
+        }
+        entries.retain(|stream, entry| {
+            entry.spec.send_replace(specs.get(stream).cloned());
+            specs.contains_key(stream) || entry.is_running()
+        });
+        let backups = specs.into_iter().map(|(stream, spec)| (stream, spec.settings.backup));
+        self.registry.set_failovers(backups.collect());
+    }
+
+    async fn follow(self: Arc<Self>) {
+        let mut updates = self.log.subscribe::<Jobs>();
+        let mut changes = self.registry.changes();
+        let mut checks = interval(CHECK_EVERY);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        self.reload();
+        loop {
+            tokio::select! {
+                () = self.stopped.cancelled() => return,
+                update = updates.next() => {
+                    let is_news = match update {
+                        Update::Events { events, .. } => events.iter().any(|id| self.is_news(id)),
+                        Update::Gap => true,
+                    };
+                    if !is_news {
+                        continue;
+                    }
+                    self.reload();
+                }
+                _ = changes.changed() => {}
+                _ = checks.tick() => {}
+            }
+            self.start_due();
+        }
+    }
+
+    /// Whether a job that has changed is a failover that this node knows differently. Most changes
+    /// are reports.
+    fn is_news(&self, id: &JobId) -> bool {
+        if id.kind != FailoverJob::KIND {
+            return false;
+        }
+        let spec = self.log.state().jobs.get(id).and_then(Spec::of);
+        let entries = self.entries.lock();
+        let known = entries.get(id.name.as_str()).and_then(|entry| entry.spec.borrow().clone());
+        known.as_deref() != spec.as_ref()
+    }
+
+    /// Starts the switchers of streams that have an encoder here, and no publisher.
+    fn start_due(&self) {
+        let mut entries = self.entries.lock();
+        if entries.is_empty() {
+            return;
+        }
+        for stream in self.registry.unswitched() {
+            if let Some(entry) = entries.get_mut(&stream).filter(|entry| !entry.is_running()) {
+                self.spawn(stream, entry, None);
+            }
+        }
+    }
+
+    /// Starts a switcher; with a format, one that takes over a stream which is on air.
+    fn spawn(&self, stream: StreamName, entry: &mut Entry, resumed: Option<Format>) {
+        let Some(spec) = entry.spec.borrow().clone().filter(|_| !self.stopped.is_cancelled())
+        else {
+            return;
+        };
+        let switching = Switching::new(
+            stream,
+            self.registry.clone(),
+            Arc::clone(&self.slates),
+            spec.settings.policy(),
+            entry.spec.subscribe(),
+            entry.progress.clone(),
+            resumed,
+        );
+        entry.task = Some(AbortOnDropHandle::new(tokio::spawn(switching.run())));
+    }
+
+    /// Takes up a lease, and returns what is to be reported under it. If the former holder has died
+    /// with the stream on air, a switcher here takes over.
+    fn adopt(&self, attempt: &Attempt<FailoverJob>) -> Option<watch::Receiver<Option<Progress>>> {
+        let stream = StreamName::from(attempt.name.as_str());
+        let mut entries = self.entries.lock();
+        let entry = entries.get_mut(&stream)?;
+
+        // This process knows better than its own report, which it could not renew without a leader.
+        let foreign =
+            attempt.checkpoint.as_ref().filter(|it| Some(it.epoch) != entry.reported_epoch);
+        let orphan = foreign.and_then(|report| report.progress.as_ref());
+        if let Some(progress) = orphan.filter(|_| !self.registry.is_published_anywhere(&stream)) {
+            self.spawn(stream, entry, Some(progress.format));
+        }
+        entry.reported_epoch = Some(attempt.epoch);
+        Some(entry.progress.subscribe())
+    }
+}
+
+impl Worker for Switchers {
+    type Kind = FailoverJob;
+
+    fn can_run(&self, stream: &str, _: &String) -> bool {
+        let is_orphan = || {
+            let state = self.log.state();
+            let job = state.jobs.get(&JobId::of::<FailoverJob>(stream));
+            let report = job.and_then(|job| job.checkpoint::<FailoverJob>());
+            report.is_some_and(|report| report.progress.is_some())
+                && !self.registry.is_published_anywhere(&stream.into())
+        };
+        self.progress(stream).is_some() || is_orphan()
+    }
+
+    async fn run(&self, attempt: Attempt<FailoverJob>) -> AttemptEnd<FailoverJob> {
+        if let Some(progress) = self.adopt(&attempt) {
+            attempt.cancel.run_until_cancelled(report(&attempt, progress)).await;
+        }
+        AttemptEnd::Release
+    }
+}
+
+impl Entry {
+    fn new() -> Self {
+        Self {
+            spec: watch::Sender::new(None),
+            progress: watch::Sender::new(None),
+            task: None,
+            reported_epoch: None,
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        self.task.as_ref().is_some_and(|task| !task.is_finished())
+    }
+}
+
+/// Saves each state of a switcher, until its stream is off or the lease is lost.
+async fn report(attempt: &Attempt<FailoverJob>, mut states: watch::Receiver<Option<Progress>>) {
+    loop {
+        let progress = states.borrow_and_update().clone();
+        let is_off = progress.is_none();
+        let is_saved = attempt.save(&Report { epoch: attempt.epoch, progress }).await.is_ok();
+        if is_off || !is_saved || states.changed().await.is_err() {
+            return;
+        }
+    }
+}
