@@ -9,11 +9,13 @@
 //! chooses the frames of `snapshots`; `images` fetches those of watermarks; `recording` writes
 //! files, which `delivery` stores and exports under the `names` asked for; `captions` writes the
 //! speech down and serves it, and `transcript` keeps the latest; `journal` saves and announces.
-//! [`recorded_assets`] takes the recordings of streams into the library.
+//! [`recorded_assets`] takes the recordings of streams into the library, and [`failover`] keeps
+//! streams on air when their encoders fail.
 
 mod attempt;
 mod captions;
 mod delivery;
+pub mod failover;
 mod feed;
 mod fragments;
 mod images;

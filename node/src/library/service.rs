@@ -14,7 +14,7 @@ use media_api::{Endpoints, MediaContext};
 use media_compat::{Compat, Css, Vod};
 use media_ingest::{Ingest, mirror::Mirror};
 use media_library::{Library, blobs::Blobs};
-use media_live::{LiveTasks, recorded_assets::RecordedAssets};
+use media_live::{LiveTasks, failover::Failovers, recorded_assets::RecordedAssets};
 use media_pages::Pages;
 use media_playback::Playback;
 use media_renditions::Renditions;
@@ -65,6 +65,7 @@ pub(crate) struct MediaService {
     playback: Playback,
     tasks: Tasks,
     live_tasks: LiveTasks,
+    failovers: Failovers,
     pages: Pages,
     renditions: Renditions,
     compat: Compat,
@@ -128,6 +129,7 @@ impl MediaService {
         });
         let live_tasks =
             LiveTasks::start(&context, live, sandbox, &library, &sources, &speech, &tasks)?;
+        let failovers = Failovers::start(&context, live.registry(), sandbox, &library);
         let parts = media_pages::Parts {
             registry: live.registry(),
             egress_guard: live.egress_guard(),
@@ -163,6 +165,7 @@ impl MediaService {
             playback,
             tasks,
             live_tasks,
+            failovers,
             pages,
             renditions,
             compat,
@@ -180,6 +183,7 @@ impl MediaService {
             self.playback.endpoints(),
             self.tasks.endpoints(),
             self.live_tasks.endpoints(),
+            self.failovers.endpoints(),
             self.pages.endpoints(),
             self.compat.endpoints(),
         ];
@@ -208,6 +212,7 @@ impl MediaService {
     pub(crate) async fn stop_around(&self, live: impl Future<Output = ()>) {
         self.renditions.stop();
         tokio::join!(
+            self.failovers.stop(),
             self.pages.stop(),
             self.live_tasks.stop(),
             self.tasks.stop(),

@@ -7,8 +7,8 @@
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
 //! `access` signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one
 //! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
-//! `bans`; `eviction` and `seats` disconnecting publishers and viewers;
-//! `events` what publishers do; `audience` viewers by protocol, of all nodes;
+//! `bans`; `failover` inputs and switchers; `eviction` and `seats` disconnecting publishers and
+//! viewers; `events` what publishers do; `audience` viewers by protocol, of all nodes;
 //! `legacy_audio` G.711, MP3 and MP2 to AAC.
 
 mod access;
@@ -18,6 +18,7 @@ mod bans;
 mod claims;
 mod events;
 mod eviction;
+mod failover;
 mod hls_answers;
 mod legacy_audio;
 mod publisher;
@@ -37,6 +38,7 @@ use std::{
 };
 
 use live_core::{
+    failover::{Input, public_name},
     gop_cache::GopCache,
     hls::ViewerEstimate,
     media::{AudioCodec, VideoCodec},
@@ -152,6 +154,7 @@ struct RegistryInner {
     access: RwLock<Arc<StreamAccess>>,
     admission: Admission,
     clock: Clock,
+    failovers: failover::Failovers,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
     viewers: AtomicUsize,
     /// Digests of stream keys: secrets that stand for a name and its signature.
@@ -197,6 +200,7 @@ impl StreamRegistry {
             access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
             config,
             clock: Clock::start(),
+            failovers: failover::Failovers::default(),
             streams: RwLock::default(),
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
@@ -254,7 +258,7 @@ impl StreamRegistry {
 
     /// Takes a stream over; with a permit, for a pull from another node.
     fn take(&self, name: &StreamName, place: Option<PullPermit>) -> Result<Publisher, StreamError> {
-        if !is_name(name.as_str()) {
+        if !is_name(public_name(name.as_str())) {
             return Err(AccessDenied::Name.into());
         }
         let now = self.shared.clock.now();
@@ -321,6 +325,7 @@ impl StreamRegistry {
             ends_at: None,
             is_coded,
             aac: OnceLock::new(),
+            route: None,
             _place: place,
         }
     }
@@ -422,11 +427,13 @@ impl StreamRegistry {
         self.shared.streams.read().get(name).map(|stream| stream.info(self.shared.clock.now()))
     }
 
-    /// Every stream, by name.
+    /// Every stream, by name, without the inputs of failovers.
     #[must_use]
     pub fn list(&self) -> Vec<StreamInfo> {
         let now = self.shared.clock.now();
-        self.shared.streams.read().values().map(|stream| stream.info(now)).collect()
+        let streams = self.shared.streams.read();
+        let public = streams.values().filter(|stream| Input::split(stream.name.as_str()).is_none());
+        public.map(|stream| stream.info(now)).collect()
     }
 
     /// See [`Config::write_timeout`].
