@@ -15,6 +15,7 @@ use proto::{id::StreamName, time::Instant};
 use super::{
     StreamRegistry,
     events::PublisherChange,
+    failover::Route,
     legacy_audio::AacTranscoding,
     remote_streams::PullPermit,
     stream::{FaultStage, Stream},
@@ -33,6 +34,8 @@ pub struct Publisher {
     pub(super) is_coded: AtomicBool,
     /// Set once it has sent audio that needs transcoding.
     pub(super) aac: OnceLock<Mutex<AacTranscoding>>,
+    /// Set for an encoder or a pull, which a failover may move to another stream.
+    pub(super) route: Option<Box<Route>>,
     /// Set for a pull from another node; held until drop.
     pub(super) _place: Option<PullPermit>,
 }
@@ -41,6 +44,14 @@ impl Publisher {
     /// Publishes a unit. Never blocks. `false`: it has lost the stream, and
     /// [`Self::eviction`] says why.
     pub fn push(&self, unit: Unit) -> bool {
+        match &self.route {
+            Some(route) => route.push(self, unit),
+            None => self.push_here(unit),
+        }
+    }
+
+    /// As [`Self::push`], whatever the stream's failover says.
+    pub(super) fn push_here(&self, unit: Unit) -> bool {
         self.enforce_lifetime();
         let mut log = self.stream.log.write();
         if self.stream.owner.load(Ordering::Relaxed) != self.ticket {
@@ -101,7 +112,7 @@ impl Publisher {
 
     /// Takes note of why some of what is sent cannot be passed on.
     pub fn set_fault(&self, fault: Option<String>) {
-        self.registry.report_fault(&self.stream, FaultStage::Input, fault);
+        self.with_hold(|hold| self.registry.report_fault(&hold.stream, FaultStage::Input, fault));
     }
 
     /// The stream's name.
@@ -113,6 +124,9 @@ impl Publisher {
     /// Ends the stream: viewers are notified at once, and the name is free.
     pub fn end(mut self) {
         self.ended = true;
+        if let Some(route) = &self.route {
+            route.end();
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use std::{
     },
 };
 
-use live_core::{gop_cache::GopCache, hls::ViewerEstimate};
+use live_core::{failover::Input, gop_cache::GopCache, hls::ViewerEstimate};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
@@ -165,7 +165,9 @@ impl Stream {
     }
 
     pub(super) fn is_watched(&self, now: Instant) -> bool {
-        self.count(now) > 0
+        // The switcher of a failover reads its inputs for the viewers of the stream.
+        let is_switched = || Input::split(self.name.as_str()).is_some();
+        self.count(now) > 0 || (self.frames.receiver_count() > 0 && is_switched())
     }
 
     pub(super) fn hls_viewers(&self) -> MutexGuard<'_, ViewerEstimate> {
