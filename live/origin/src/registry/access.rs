@@ -35,7 +35,10 @@ impl StreamRegistry {
                 tracing::info!(%stream, address, "push started");
             }
             Err(refused) => {
-                tracing::info!(stream = shown(visit.stream), address, %refused, "push refused");
+                // Where a back end decides, any name may be a secret that it maps to a stream.
+                let is_reviewed = self.shared.admission.reviewer(Action::Push).is_some();
+                let stream = if is_reviewed { "***" } else { shown(visit.stream) };
+                tracing::info!(stream, address, %refused, "push refused");
             }
         }
         published

@@ -34,10 +34,10 @@ impl Publisher {
     /// Why [`Self::push`] has returned `false`.
     #[must_use]
     pub fn eviction(&self) -> Eviction {
-        match *self.stream.eviction.lock() {
-            Some((ticket, eviction)) if ticket == self.ticket => eviction,
+        self.with_hold(|hold| match *hold.stream.eviction.lock() {
+            Some((ticket, eviction)) if ticket == hold.ticket => eviction,
             Some(_) | None => Eviction::Replaced,
-        }
+        })
     }
 
     /// Ends its stream if the lifetime that the back end allowed has passed.

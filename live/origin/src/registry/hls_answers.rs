@@ -14,8 +14,10 @@ const ANSWERS_MAX: usize = 65_536;
 const ANSWERS_KEPT: usize = ANSWERS_MAX / 8 * 7;
 /// A viewer without a request for this long has left.
 const IDLE_MAX: Duration = Duration::from_secs(60);
-/// How long a refusal or a failure stands. Players repeat a failed request within it.
+/// How long a refusal stands. Players repeat a failed request within it.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// How long a viewer plays whom a failure has let pass. Each question stalls it for the timeout.
+const UNREVIEWED_FOR: Duration = Duration::from_secs(30);
 
 /// A viewer: its address, and a hash of the stream and the query that it asks for.
 pub(super) type ViewerKey = (Option<Network>, u64);
@@ -98,7 +100,8 @@ impl Entry {
         let is_current = self.slot.get().is_none_or(|(verdict, answered_at)| {
             let valid_for = match verdict {
                 Verdict::Allowed(grant) => grant.lifetime.unwrap_or(Duration::MAX),
-                Verdict::Refused(_) | Verdict::FailedOpen | Verdict::FailedClosed => RETRY_AFTER,
+                Verdict::FailedOpen => UNREVIEWED_FOR,
+                Verdict::Refused(_) | Verdict::FailedClosed => RETRY_AFTER,
             };
             now.since(*answered_at) < valid_for
         });
@@ -112,7 +115,9 @@ mod tests {
 
     use proto::time::Instant;
 
-    use super::{ANSWERS_MAX, HlsAnswers, IDLE_MAX, RETRY_AFTER, Verdict, ViewerKey};
+    use super::{
+        ANSWERS_MAX, HlsAnswers, IDLE_MAX, RETRY_AFTER, UNREVIEWED_FOR, Verdict, ViewerKey,
+    };
     use crate::registry::Grant;
 
     const START: Instant = Instant(0);
@@ -140,7 +145,7 @@ mod tests {
         assert_eq!(asked_again_after(Verdict::Allowed(Grant::default())), None);
         assert_eq!(asked_again_after(Verdict::Allowed(limited)), lifetime);
         assert_eq!(asked_again_after(Verdict::Refused(String::new())), Some(RETRY_AFTER));
-        assert_eq!(asked_again_after(Verdict::FailedOpen), Some(RETRY_AFTER));
+        assert_eq!(asked_again_after(Verdict::FailedOpen), Some(UNREVIEWED_FOR));
     }
 
     #[test]
