@@ -86,7 +86,7 @@ const STOP: Operation = Operation::new(
 );
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    mixes::endpoints(endpoints)
+    streams::endpoints(mixes::endpoints(endpoints))
         .route(SHOW_NEWEST, show)
         .route(SHOW, show)
         .route(START, start)
