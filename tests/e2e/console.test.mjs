@@ -5,17 +5,19 @@ import { after, before } from "node:test";
 
 import { backendToken, Chatter, logIn, ok, rest, signUp } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
+import { film, LibraryClient } from "../harness/library.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { push } from "./live/kit/stream.mjs";
-import { until } from "../harness/wait.mjs";
+import { until, within } from "../harness/wait.mjs";
 
 const shared = stage({ node: false, chromium: true });
 const PHONE = { width: 360, height: 740 };
 let cluster;
 
 before(async () => {
-  cluster = await Cluster.start();
+  const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" };
+  cluster = await Cluster.start(3, () => ({ env }));
 });
 after(() => cluster?.close());
 
@@ -75,6 +77,21 @@ class Operator {
   async pressSurely(label, selector) {
     await this.press(label, selector);
     await this.press("Really", selector);
+  }
+
+  /** Fills in the form with this button, by the labels of its fields, and presses the button. */
+  async submit(button, values) {
+    const form = `form[aria-label="${button}"]`;
+    await this.page.waitForSelector(form, { visible: true });
+    await this.page.$eval(form, (element, entered) => {
+      for (const [label, value] of Object.entries(entered)) {
+        const field = [...element.querySelectorAll("label")].find((it) => it.innerText.startsWith(label)).control;
+        const option = [...(field.options ?? [])].find((it) => it.text === value);
+        field.value = option?.value ?? value;
+        field.dispatchEvent(new Event("change"));
+      }
+    }, values);
+    await this.press(button, form);
   }
 
   row(key, table) {
@@ -257,23 +274,95 @@ scenario("a node started with --dev opens the console by itself", shared, async 
   await operator.rowReads(1, "Nodes", "leader");
 });
 
-scenario("an operator sees what is live, and how many watch", shared, async ({ room, later }) => {
-  const node = await StoaNode.start();
-  later({ log: node.log, close: () => node.stop() });
-  const operator = await Operator.at(node, later);
-  await operator.press("Live", "nav");
-  await operator.reads("Nothing is live.");
-  later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
-  await operator.rowReads(room, "Live", "live");
-  const gone = new AbortController();
-  later({ close: async () => gone.abort() });
-  const viewer = await until("somebody to watch", async () => {
-    const answer = await fetch(`${node.http}/live/${room}.flv`, { signal: gone.signal });
+const rtmp = (node, stream) => `rtmp://127.0.0.1:${node.base + 11}/live/${stream}`;
+const encoder = (node, stream) => push(rtmp(node, stream), { size: "160x120" });
+/** A table of the stream that is open. */
+const streamTable = (label) => `.stream table[aria-label=${label}]`;
+
+/** Somebody who watches by FLV. `ended` resolves when the connection does. */
+async function viewer(node, stream) {
+  const leaving = new AbortController();
+  const answer = await until("somebody to watch", async () => {
+    const answer = await fetch(`${node.http}/live/${stream}.flv`, { signal: leaving.signal });
     return answer.ok && answer;
   });
   // A response that nobody reads is closed when it is collected as garbage.
-  viewer.body.pipeTo(new WritableStream()).catch(() => {});
-  await operator.rowReads(room, "Live", "\t1\t");
+  const ended = answer.body.pipeTo(new WritableStream()).catch(() => {});
+  return { ended, close: async () => leaving.abort() };
+}
+
+scenario("an operator forwards a stream, sees its viewers on all nodes, and bans them and the stream", shared, async ({ room, later }) => {
+  const [first, second, third] = cluster.all;
+  const operator = await Operator.enters(third, later);
+  await operator.press("Live", "nav");
+  await operator.reads("Nothing is live.");
+  await operator.submit("Open", { "Any stream": room });
+  await operator.submit("Forward", { URL: rtmp(second, `${room}-copy`), Name: "Elsewhere" });
+  await operator.reads("waiting", streamTable("Forwarding"));
+
+  const publisher = later(encoder(first, room));
+  const viewers = [later(await viewer(first, room)), later(await viewer(second, room))];
+  await operator.reads("2 watching · 2 by FLV");
+  await operator.reads("RTMP from 127.0.0.1 · node 1 · h264 160×120");
+  await operator.reads("\tlive\t", streamTable("Forwarding"));
+  assert.ok(!(await operator.text()).includes("-copy"), "the target's stream key is shown");
+
+  await operator.submit("Ban", { Whom: "viewers at address", "Label or address": "127.0.0.1", Reason: "<b>spam</b>" });
+  await operator.reads("<b>spam</b>", streamTable("Bans"));
+  await within("the viewers to be disconnected", Promise.all(viewers.map(({ ended }) => ended)));
+  await operator.press("Lift", streamTable("Bans"));
+  await operator.reads("Nobody is banned.", streamTable("Bans"));
+
+  await operator.submit("Ban", { Whom: "the stream's publishers" });
+  await within("the encoder to be disconnected", publisher.ended);
+  await operator.page.click(".stream > a");
+  await operator.reads(room, "table[aria-label=Bans]");
+  await operator.press("Lift");
+  await operator.reads("Nobody is banned.");
+  operator.assertSound();
+});
+
+extended("an operator gives a stream a backup and a slate, reads its history, and disconnects", shared, async ({ room, later }) => {
+  const [first, second, third] = cluster.all;
+  const slate = await new LibraryClient(first).upload(await film("slate.mp4", { seconds: 1, size: "160x120" }));
+  const operator = await Operator.enters(third, later);
+  await operator.press("Live", "nav");
+  await operator.submit("Open", { "Any stream": room });
+  await operator.submit("Save", { "Slate (id": slate.id });
+  await operator.reads("On air: nothing");
+  await operator.submit("Forward", { URL: rtmp(second, `${room}-copy`), Name: "Elsewhere" });
+
+  const primary = later(encoder(first, room));
+  await operator.reads("On air: primary");
+  const backup = later(encoder(second, `${room}?backup=1`));
+  await operator.reads("Encoders: primary and backup");
+  const viewers = [later(await viewer(first, room)), later(await viewer(third, room))];
+  await primary.close();
+  await operator.reads("On air: backup");
+  await backup.close();
+  await operator.reads("On air: slate");
+  later(encoder(first, room));
+  await operator.reads("On air: primary");
+  await operator.reads("1 h · top 2");
+
+  await operator.page.setViewport(PHONE);
+  assert.ok((await operator.page.evaluate(() => document.documentElement.scrollWidth)) <= PHONE.width);
+  await operator.page.click(".stream > a");
+  await operator.rowReads(room, "Live", "\t2\t");
+  await operator.page.click(`${operator.row(room, "Live")} a`);
+
+  await operator.submit("Disconnect viewers", { Whom: "viewers at address", "Label or address": "127.0.0.1" });
+  await within("the viewers to be disconnected", Promise.all(viewers.map(({ ended }) => ended)));
+  const last = later(await viewer(second, room));
+  await operator.pressSurely("Disconnect all", ".stream");
+  await within("the last viewer to be disconnected", last.ended);
+
+  await operator.pressSurely("Remove", streamTable("Forwarding"));
+  await operator.reads("The stream is not forwarded.");
+  await operator.pressSurely("Turn off", ".stream");
+  await operator.reads("Off: nothing stands in");
+  await operator.pressSurely("Disconnect", ".stream > header");
+  await operator.reads("ended: disconnected");
   operator.assertSound();
 });
 

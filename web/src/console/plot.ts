@@ -7,6 +7,14 @@ const SVG = "http://www.w3.org/2000/svg";
 const WIDTH = 300;
 const HEIGHT = 72;
 
+/** How far back a plot reaches. */
+interface Period {
+  ms: number;
+  name: string;
+}
+
+const LAST_MINUTES: Period = { ms: WINDOW_MS, name: "5 min" };
+
 /** A plot and what it says. */
 export class Plot {
   readonly element: HTMLElement;
@@ -28,19 +36,19 @@ export class Plot {
     this.element.append(caption, this.svg, this.most);
   }
 
-  /** Draws the lines of the last minutes; `value` is the present one in words. */
-  render(lines: { node: number; points: Point[] }[], value: string, now: number): void {
+  /** Draws the lines of the period before `now`; `value` is the present one in words. */
+  render(lines: { node: number; points: Point[] }[], value: string, now: number, period = LAST_MINUTES): void {
     setText(this.value, value);
     const top = Math.max(0, ...lines.flatMap(({ points }) => points.map((point) => point.value)));
-    setText(this.most, top === 0 ? "" : `5 min · top ${top >= 100 ? Math.round(top) : top.toPrecision(2)}`);
-    this.svg.replaceChildren(...lines.map(({ node, points }) => line(node, points, top, now)));
+    setText(this.most, top === 0 ? "" : `${period.name} · top ${top >= 100 || Number.isInteger(top) ? Math.round(top) : top.toPrecision(2)}`);
+    this.svg.replaceChildren(...lines.map(({ node, points }) => line(node, points, top, now, period)));
   }
 }
 
-function line(node: number, points: Point[], top: number, now: number): SVGPolylineElement {
+function line(node: number, points: Point[], top: number, now: number, period: Period): SVGPolylineElement {
   const element = document.createElementNS(SVG, "polyline");
   const place = ({ at, value }: Point) => {
-    const x = WIDTH * (1 - (now - at) / WINDOW_MS);
+    const x = WIDTH * (1 - (now - at) / period.ms);
     const y = HEIGHT - 2 - (top === 0 ? 0 : (value / top) * (HEIGHT - 6));
     return `${x.toFixed(1)},${y.toFixed(1)}`;
   };

@@ -9,7 +9,7 @@ import { CallbacksView } from "./callbacks";
 import { FilesView } from "./files";
 import { combine, short } from "./metrics";
 import { GroupsView } from "./groups";
-import { LivesView } from "./streams";
+import { StreamsView } from "./streams";
 import { NodesView } from "./nodes";
 import { LibraryView } from "./library";
 import { TasksView } from "./tasks";
@@ -52,7 +52,7 @@ export class ConsoleView {
       nodes: this.nodes,
       rooms: new RoomsView(api, say),
       agents: new AgentsView(api, say),
-      live: new LivesView(api, this.watch, say),
+      live: new StreamsView(api, say),
       library: new LibraryView(api, say),
       tasks: new TasksView(api, say),
       pages: new PagesView(api, say),

@@ -22,7 +22,6 @@ export class Watch {
   readonly links = new Map<number, Link[]>();
   private timer: ReturnType<typeof setTimeout> | undefined;
   private over = false;
-  private reached: string[] = [];
 
   constructor(
     private readonly api: Api,
@@ -36,11 +35,6 @@ export class Watch {
   close(): void {
     this.over = true;
     clearTimeout(this.timer);
-  }
-
-  /** Where the other nodes answer that were reached in the last round. */
-  others(): string[] {
-    return this.reached;
   }
 
   private async round(): Promise<void> {
@@ -57,8 +51,7 @@ export class Watch {
       this.state = clusterState([first, ...told]);
       this.problem = undefined;
       const reached = others.filter(({ node }) => told.some((status) => status.node === node));
-      this.reached = reached.map(({ http }) => origin(http));
-      this.api.know(this.reached);
+      this.api.know(reached.map(({ http }) => origin(http)));
       const own = first.nodes.find(({ node }) => node === first.node);
       // This page's own node may be known by an address that only other nodes reach.
       const sources = [...reached.map(({ node, http }) => ({ node, base: origin(http) })), { node: own?.node ?? first.node, base: undefined }];

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ASK, ASKED_MS, count, NO_COUNTS, readSignal, readText, stand, type Signal, type Standing } from "../chat/live_events";
-import { together } from "../console/streams";
+import { peaks, summary } from "../console/live/history";
 import { rightsOf } from "../live/broadcast";
 import { lasted, readTargets, TARGETS_MAX } from "../live/model";
 import { Requests } from "../live/requests";
@@ -78,7 +78,12 @@ test("who may go live and who may let others in stands in the token", () => {
   for (const text of ["", "no token", "a.b.c"]) assert.deepEqual(rightsOf(text), { direct: false, admit: false });
 });
 
-test("a stream that several nodes know is listed once, with all who watch it", () => {
-  const lives = together([[{ stream: "b", viewers: 2, room: "hall", bypass: "MX_1" }, { stream: "a", live: true }], [{ stream: "b", viewers: 3, live: true }]]);
-  assert.deepEqual(lives.map(({ stream, viewers, live, bypass }) => [stream, viewers, live, bypass]), [["a", undefined, true, undefined], ["b", 5, true, "MX_1"]]);
+test("a stream's history has every whole minute, also those without viewers", () => {
+  const minutes = [{ at: "120000", peakViewers: 3, averageViewers: 2.5, bytes: "2048" }];
+  assert.deepEqual(peaks(minutes, 30_000, 250_000), [
+    { at: 60_000, value: 0 },
+    { at: 120_000, value: 3 },
+    { at: 180_000, value: 0 },
+  ]);
+  assert.equal(summary(minutes), "3 min watched · 2.0 KiB sent");
 });
