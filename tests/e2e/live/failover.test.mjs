@@ -1,0 +1,157 @@
+// A backup encoder and a slate keep a stream on air.
+
+import { strict as assert } from "node:assert";
+
+import { EAGER, film, LibraryClient } from "../../harness/library.mjs";
+import { KEY } from "../../harness/node.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
+import { until } from "../../harness/wait.mjs";
+import { Webhooks } from "../../harness/webhook.mjs";
+import { ask } from "./kit/platform.mjs";
+import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
+import { Encoder, greenStill, Screen } from "./kit/switching.mjs";
+
+const shared = stage({
+  node: async (shared) => {
+    shared.webhooks = await Webhooks.listen();
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"`, env: EAGER };
+  },
+});
+
+const library = () => new LibraryClient(shared.node);
+const path = (stream) => `/v1/streams/${stream}/failover`;
+const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
+const greenSlate = async () => ({ asset: (await library().upload(await greenStill())).id });
+
+function statusIs(stream, expected) {
+  return until(`the status to be ${JSON.stringify(expected)}`, async () => {
+    const { status } = await library().ask("GET", path(stream));
+    assert.deepEqual(status, { ...status, ...expected });
+    return status;
+  });
+}
+
+/** The events of a stream's sessions. One that is delivered twice has the same id. */
+function events(stream) {
+  const bodies = shared.webhooks.raw.map(({ body }) => JSON.parse(body)).filter(({ session }) => session?.stream === stream);
+  return [...new Map(bodies.map((body) => [body.id, body])).values()];
+}
+
+scenario("a failover that is set and deleted while the stream is live keeps its viewer through backup and slate", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const backEnd = new LibraryClient(node, await token({ roomRecord: true }, { identity: "backend" }));
+  const primary = later(new Encoder(node, room, "red"));
+  await backEnd.ask("PUT", `/v1/streams/${room}/recording`);
+  const slate = await greenSlate();
+  await isLive(node, room);
+  const viewer = later(new Screen(flv(room)));
+  await viewer.shows("red");
+
+  const set = await library().ask("PUT", path(room), { slate });
+  assert.deepEqual(set, { ...set, stream: room, backup: true, slate, after: 1, maxDuration: 600, onStop: "end", switchBackAfter: 10 });
+  const backup = later(new Encoder(node, `${room}?backup=1`, "blue"));
+  await statusIs(room, { onAir: "primary", encoders: ["primary", "backup"] });
+  assert.ok(primary.isRunning);
+  assert.deepEqual((await ask(node, "GET", "/v1/streams")).body.lives.map(({ stream }) => stream), [room]);
+  assert.equal((await fetch(flv(`${room}~backup`))).ok, false);
+
+  await primary.fail("SIGINT");
+  await viewer.shows("blue");
+  await backup.fail("SIGKILL");
+  await viewer.shows("green");
+  await statusIs(room, { onAir: "slate", encoders: [], faults: [] });
+  primary.revive();
+  await viewer.shows("red");
+
+  await library().ask("DELETE", path(room));
+  assert.equal((await library().send("GET", path(room))).status, 404);
+  await viewer.goesOn(30);
+  await primary.fail("SIGINT");
+  await until("the viewer to be told the end", () => !viewer.isConnected);
+  assert.deepEqual([viewer.colours, viewer.log], [["red", "blue", "green", "red"], []]);
+
+  await until("the end to be announced", () => events(room).at(-1)?.event === "stream_ended");
+  assert.equal(new Set(events(room).map(({ session }) => session.id)).size, 1);
+  const switches = events(room).filter(({ event }) => event === "stream_switched");
+  assert.deepEqual(switches.map(({ session }) => session.input).slice(-3), ["backup", "slate", "primary"]);
+
+  await backEnd.ask("DELETE", `/v1/streams/${room}/recording`);
+  const { recordings } = (await ask(node, "GET", `/v1/recordings?prefix=${room}`)).body;
+  assert.equal(recordings.length, 1, "the slate has not split the recording");
+});
+
+scenario("a failover that cannot work is refused with field and cause", shared, async ({ room }) => {
+  const sound = await library().upload(await film("sound.m4a", { seconds: 1, more: ["-vn"] }));
+  for (const [body, status, cause] of [
+    [{ backup: false }, 400, /slate: /],
+    [{ onStop: "slate" }, 400, /onStop: there is no slate/],
+    [{ after: 31 }, 400, /after: /],
+    [{ maxDuration: 0 }, 400, /maxDuration: /],
+    [{ wait: 1 }, 400, /wait/],
+    [{ slate: { asset: sound.id } }, 400, /slate: it is neither an image nor a video/],
+    [{ slate: { asset: "AS_missing" } }, 404, /asset/],
+  ]) {
+    const answer = await library().send("PUT", path(room), body);
+    assert.equal(answer.status, status, JSON.stringify(body));
+    assert.match(answer.body.detail, cause);
+  }
+
+  assert.equal((await ask(shared.node, "PUT", path(room), {}, { roomRecord: true, room })).status, 403);
+  assert.equal((await ask(shared.node, "PUT", path(room), { slate: { asset: sound.id } })).status, 403, "a slate needs the library");
+  assert.equal((await ask(shared.node, "DELETE", path(room))).status, 404);
+  assert.equal((await ask(shared.node, "PUT", path(room), {})).status, 200);
+});
+
+extended("the slate covers a clean stop if it is asked to, and ends the stream after its longest time", shared, async ({ room, later }) => {
+  await library().ask("PUT", path(room), { backup: false, slate: await greenSlate(), onStop: "slate", maxDuration: 3 });
+  const encoder = later(new Encoder(shared.node, room, "red"));
+  await isLive(shared.node, room);
+  const viewer = later(new Screen(flv(room)));
+  await viewer.shows("red");
+
+  await encoder.fail("SIGINT");
+  await until("the viewer to be told the end", () => !viewer.isConnected);
+  assert.deepEqual(viewer.colours, ["red", "green"]);
+});
+
+extended("a ban ends the backup and the slate too", shared, async ({ room, later }) => {
+  await library().ask("PUT", path(room), { slate: await greenSlate(), onStop: "slate" });
+  const encoders = [later(new Encoder(shared.node, room, "red")), later(new Encoder(shared.node, `${room}?backup=1`, "blue"))];
+  await statusIs(room, { encoders: ["primary", "backup"] });
+  await isLive(shared.node, room);
+  const viewer = later(new Screen(flv(room)));
+  await viewer.goesOn(5);
+
+  await ask(shared.node, "PUT", `/v1/streams/${room}/ban`, {});
+  await until("all to be disconnected", () => !viewer.isConnected && encoders.every(({ isRunning }) => !isRunning));
+  await until("nothing to be on air", async () => !(await library().ask("GET", path(room))).status.onAir);
+  assert.ok(!viewer.colours.includes("green"));
+});
+
+extended("a stream in HEVC gets its slate in HEVC, and no backup in H.264", shared, async ({ room, later }) => {
+  const program = newFfmpeg();
+  const coder = ["-c:v", "libx265", "-preset", "ultrafast", "-tune", "zerolatency", "-x265-params", "log-level=error"];
+  await library().ask("PUT", path(room), { slate: await greenSlate() });
+  const primary = later(new Encoder(shared.node, room, "red", { program, coder }));
+  await isLive(shared.node, room);
+  const viewer = later(new Screen(flv(room), { program }));
+  await viewer.shows("red");
+
+  later(new Encoder(shared.node, `${room}?backup=1`, "blue"));
+  await statusIs(room, { faults: ["the backup encoder is not used: its codecs are not the stream's"] });
+  await primary.fail("SIGKILL");
+  await viewer.shows("green");
+  assert.deepEqual(viewer.colours, ["red", "green"]);
+});
+
+extended("a slate whose asset is deleted is a fault of the stream", shared, async ({ room, later }) => {
+  const slate = await greenSlate();
+  await library().ask("PUT", path(room), { slate });
+  await library().ask("DELETE", `/v1/assets/${slate.asset}`);
+  later(new Encoder(shared.node, room, "red"));
+
+  const fault = await until("a fault", async () => (await library().ask("GET", path(room))).status.faults[0]);
+  assert.match(fault, /^the slate cannot be made: /);
+  assert.equal((await probe(flv(room), 1)).code, 0);
+});
