@@ -125,6 +125,25 @@ extended("when the switcher's node dies, the backup's node goes on, and after th
   assert.deepEqual(viewer.colours, ["red", "blue", "green", "red"]);
 });
 
+extended("the stream ends without its slate when its last encoder stops cleanly at another node than the switcher's", {}, async ({ room, later }) => {
+  const { cluster, statusIs } = await start(later, room, await greenStill());
+  const [first, second, third] = cluster.all;
+  const primary = later(new Encoder(first, room, "red"));
+  await isLive(third, room);
+  const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
+  const viewer = later(new Screen(`${third.http}/live/${room}.flv`));
+  await viewer.shows("red");
+  await statusIs({ encoders: ["primary", "backup"] });
+
+  await primary.fail("SIGINT");
+  // Longer than a node keeps a copy that nobody watches.
+  await viewer.shows("blue", 35 * 25);
+  await statusIs({ onAir: "backup", node: 1 });
+  await backup.fail("SIGINT");
+  await until("the viewer to be told the end", () => !viewer.isConnected);
+  assert.deepEqual(viewer.colours, ["red", "blue"]);
+});
+
 extended("a node without a leader keeps switching", {}, async ({ room, later }) => {
   const { cluster, statusIs } = await start(later, room, await greenStill(), { switchBackAfter: 0 });
   const [first, ...others] = cluster.all;

@@ -14,6 +14,8 @@ use crate::{
 const FAILED_AFTER: Duration = Duration::from_secs(1);
 /// Video without audio may be sparse, and gets twice its own interval, up to this.
 const FAILED_AFTER_MAX: Duration = Duration::from_secs(10);
+/// Video has frozen if only audio comes for so long, and for twice the video's own interval.
+const FROZEN_AFTER: Duration = Duration::from_secs(5);
 /// An encoder that has stalled first sends what it owes, faster than real time. That would add the
 /// stall to the latency of every viewer, so for this long its key frames are passed over.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(1);
@@ -58,6 +60,8 @@ pub(super) struct Feed {
     /// Its latest video frame, and the intervals before the latest two.
     video_at: Option<Time>,
     video_steps_us: [u64; 2],
+    /// When that frame came.
+    video_heard_at: Option<Instant>,
     /// Since when it has worked without a failure.
     steady_since: Option<Instant>,
     catches_up_until: Option<Instant>,
@@ -97,6 +101,10 @@ impl Feed {
         match frame.kind {
             MediaKind::Video => {
                 self.configs.video = self.configs.video.take().or_else(|| self.former.video.take());
+                if self.is_frozen(now) {
+                    self.steady_since = Some(now);
+                }
+                self.video_heard_at = Some(now);
                 let before = self.video_at.replace(frame.dts).unwrap_or(frame.dts);
                 let [_, last_us] = self.video_steps_us;
                 self.video_steps_us = [last_us, frame.dts.since(before)];
@@ -159,11 +167,22 @@ impl Feed {
         self.steady_since.map_or(Duration::ZERO, |since| now.since(since))
     }
 
+    /// Whether its video has ceased, whatever its audio does.
+    pub(super) fn is_frozen(&self, now: Instant) -> bool {
+        let patience = self.two_video_steps().max(FROZEN_AFTER);
+        self.video_heard_at.is_some_and(|heard_at| now.since(heard_at) >= patience)
+    }
+
     fn is_heard(&self, now: Instant) -> bool {
-        let [before_us, last_us] = self.video_steps_us;
-        let step_us = if self.configs.audio.is_some() { 0 } else { before_us.max(last_us) };
-        let patience = Duration::from_micros(step_us.saturating_mul(2));
-        let patience = patience.clamp(FAILED_AFTER, FAILED_AFTER_MAX);
+        let patience = match self.configs.audio {
+            Some(_) => FAILED_AFTER,
+            None => self.two_video_steps().clamp(FAILED_AFTER, FAILED_AFTER_MAX),
+        };
         self.heard_at.is_some_and(|heard_at| now.since(heard_at) < patience)
+    }
+
+    fn two_video_steps(&self) -> Duration {
+        let [before_us, last_us] = self.video_steps_us;
+        Duration::from_micros(before_us.max(last_us).saturating_mul(2))
     }
 }

@@ -185,13 +185,7 @@ impl Switcher {
     }
 
     fn switch_to_better_input(&mut self, now: Instant) {
-        let is_better = |input: &Input| match (&self.air, *input) {
-            (Air::Input(Input::Backup, _), Input::Primary) if self.backup.works(now) => {
-                self.primary.steady_for(now) >= self.policy.switch_back_after
-            }
-            (Air::Input(on_air, _), _) => !self.feed(*on_air).works(now),
-            (Air::Off | Air::Detached(_) | Air::Slate(..), _) => true,
-        };
+        let is_better = |input: &Input| self.is_better(now, *input);
         let is_ready = |input: &Input| self.feed(*input).has_start() && self.can_use(now, *input);
         let Some(input) = Input::ALL.into_iter().filter(is_ready).find(is_better) else { return };
         let Some(start) = self.feed_mut(input).take_start() else { return };
@@ -204,6 +198,17 @@ impl Switcher {
         for frame in [start.key_frame].into_iter().chain(start.rest) {
             self.send_frame(start.heard_at, offset, frame);
         }
+    }
+
+    /// Whether an input that works should replace what is on air.
+    fn is_better(&self, now: Instant, input: Input) -> bool {
+        let Air::Input(on_air, _) = self.air else { return true };
+        let current = self.feed(on_air);
+        let candidate = self.feed(input);
+        let is_back = candidate.steady_for(now) >= self.policy.switch_back_after;
+        !current.works(now)
+            || (current.is_frozen(now) && candidate.configs.video.is_some())
+            || (input == Input::Primary && is_back)
     }
 
     /// The encoder that is on air does not work, and no other is ready.
@@ -223,8 +228,14 @@ impl Switcher {
         let is_connected = self.primary.link == Link::Connected
             || (self.backup.link == Link::Connected && !self.refuses_backup());
         let waits_max = self.policy.slate_after.saturating_add(self.policy.slate_for_max);
+        if has_stopped && !self.policy.covers_stop {
+            // The other encoder may have just connected.
+            if !is_connected || silent_for >= KEY_FRAME_WITHIN {
+                self.go_off(Output::Ended);
+            }
+            return;
+        }
         match &self.slate {
-            _ if has_stopped && !self.policy.covers_stop => self.go_off(Output::Ended),
             SlateSupply::Ready(slate) if is_slate_due => {
                 self.begin_slate(now, Arc::clone(slate), now);
             }

@@ -201,6 +201,14 @@ fn the_primary_returns_after_it_has_worked_for_long_enough() {
 }
 
 #[test]
+fn the_backup_replaces_a_primary_that_sends_only_audio_any_more() {
+    let mut studio = both_running(POLICY);
+    studio.encoders[0].as_mut().unwrap().settings.frame_ms = u64::MAX;
+    studio.run(30_000);
+    assert_eq!(studio.switches(), [(0, PRIMARY), (10_500, BACKUP)]);
+}
+
+#[test]
 fn a_short_stall_switches_nothing() {
     let mut studio = both_running(POLICY);
     studio.hang(Input::Primary, true);

@@ -5,7 +5,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::atomic::{AtomicBool, AtomicU64, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -16,7 +19,7 @@ use live_core::{
 use parking_lot::{Mutex, RwLock};
 use proto::{id::StreamName, media::MediaKind};
 
-use super::{Eviction, Publisher, StreamError, StreamRegistry};
+use super::{Eviction, Publisher, StreamError, StreamRegistry, stream::Stream};
 
 /// The streams that have a failover.
 #[derive(Default)]
@@ -99,14 +102,19 @@ impl StreamRegistry {
     /// their connected encoders is here.
     #[must_use]
     pub fn unswitched(&self) -> Vec<StreamName> {
-        let unswitched = |name: &StreamName| {
-            let (stream, input) = Input::split(name.as_str())?;
+        let streams = self.shared.streams.read();
+        let inputs = streams.values().filter(|it| Input::split(it.name.as_str()).is_some());
+        let inputs: Vec<_> = inputs.cloned().collect();
+        drop(streams);
+
+        let unswitched = |hidden: &Arc<Stream>| {
+            let (stream, input) = Input::split(hidden.name.as_str())?;
             let is_first = input == Input::Primary
                 || !self.is_published_anywhere(&Input::Primary.of_stream(stream));
             let stream = StreamName::from(stream);
             (is_first && !self.is_published_anywhere(&stream)).then_some(stream)
         };
-        self.published().iter().filter_map(unswitched).collect()
+        inputs.iter().filter(|hidden| hidden.is_published()).filter_map(unswitched).collect()
     }
 
     /// The name under which an encoder publishes now.
@@ -150,7 +158,8 @@ impl Route {
         let Ok(mut next) = registry.publish_as(&destination) else {
             // Nobody reads an input any more, but on the name itself it is still watched.
             if from.is_some() {
-                hold.release(Eviction::Replaced);
+                let is_banned = registry.check_ban(&destination).is_err();
+                hold.release(if is_banned { Eviction::Banned } else { Eviction::Replaced });
             }
             return from.is_some();
         };

@@ -62,6 +62,8 @@ impl Switchers {
             entries: Mutex::default(),
             stopped: CancellationToken::new(),
         });
+        // Before any encoder is admitted, for it would take the name of its switcher.
+        switchers.reload();
         tokio::spawn(Arc::clone(&switchers).follow());
         switchers
     }
