@@ -1,6 +1,6 @@
 //! What there is to know of live streams: `GET /v1/streams`, one stream, and its viewers over time.
 
-use std::{collections::BTreeMap, ops::Range};
+use std::ops::Range;
 
 use axum::{Json, extract::State};
 use im_core::{requests::time::timestamp, wire::pb};
@@ -61,19 +61,26 @@ async fn list(
     let room = pairs.into_iter().next().map(|(_, room)| room.into());
     let room = listed_room(&request.caller, room)?;
 
-    // A session has an encoder's address, which is not for those of one room.
-    let mut sessions = BTreeMap::new();
-    if request.caller.grant.room.is_none() {
-        let open = api.log.read(stream_sessions::open_sessions).await?;
-        sessions.extend(open.into_iter().map(|session| (session.stream.clone(), session)));
-    }
-
     let mut lives = streams(&api, room.as_ref());
+
+    // A session has an encoder's address, which is not for those of one room.
+    let shows_sessions = request.caller.grant.room.is_none();
+    let sessions = if shows_sessions { sessions_of(&api, &lives).await } else { Vec::new() };
+    let mut sessions = sessions.into_iter();
     for live in &mut lives {
-        let session = sessions.remove(live.stream.as_str());
-        complete(&api, &request, live, session);
+        complete(&api, &request, live, sessions.next().flatten());
     }
     Ok(Json(pb::Lives { lives }))
+}
+
+/// The sessions of these streams, in their order. A node that is too busy to read rows still lists
+/// its streams, without them.
+async fn sessions_of(api: &GatewayState, lives: &[pb::LiveStream]) -> Vec<Option<Session>> {
+    let names: Vec<String> = lives.iter().map(|live| live.stream.clone()).collect();
+    let read = api.log.read(move |rows| {
+        names.iter().map(|name| stream_sessions::session(rows, name)).collect::<Vec<_>>()
+    });
+    read.await.unwrap_or_default()
 }
 
 /// The room to which a list is narrowed. A token for one room shows that room alone.

@@ -184,7 +184,7 @@ impl SessionReporter {
         let kind = match change {
             PublisherChange::Live(status) => ChangeKind::Live(self.feed_of(&stream, status).await),
             PublisherChange::Silent => ChangeKind::Silent,
-            PublisherChange::Lost => ChangeKind::Lost,
+            PublisherChange::Lost => ChangeKind::Lost(EndReason::Timeout),
             PublisherChange::Stopped => ChangeKind::Ended(EndReason::Stopped),
             PublisherChange::Evicted(eviction) => after_eviction(eviction),
         };
@@ -216,7 +216,8 @@ impl SessionReporter {
 const fn after_eviction(eviction: Eviction) -> ChangeKind {
     match eviction {
         // Viewers wait for the next publisher.
-        Eviction::Replaced | Eviction::NodeLeaving => ChangeKind::Lost,
+        Eviction::Replaced => ChangeKind::Lost(EndReason::Timeout),
+        Eviction::NodeLeaving => ChangeKind::Lost(EndReason::NodeLost),
         Eviction::Disconnected => ChangeKind::Ended(EndReason::Disconnected),
         Eviction::Banned => ChangeKind::Ended(EndReason::Banned),
         Eviction::LifetimeOver => ChangeKind::Ended(EndReason::LifetimeOver),

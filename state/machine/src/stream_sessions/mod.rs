@@ -18,7 +18,12 @@ mod webhooks;
 use alloc::{format, vec, vec::Vec};
 use core::time::Duration;
 
-use proto::{error::NodeError, id::NodeId, level::Level, time::LogTime};
+use proto::{
+    error::NodeError,
+    id::{NodeId, StreamName},
+    level::Level,
+    time::LogTime,
+};
 
 use self::webhooks::announce;
 pub use self::{
@@ -84,6 +89,20 @@ impl Domain for StreamSessions {
     }
 }
 
+/// A back end disconnects or bans a stream. A session with a publisher ends with its node's next
+/// report, which has the last peak of viewers.
+pub(crate) fn order_end(tx: &mut Transaction<'_>, stream: &StreamName, reason: EndReason) {
+    let Some(mut session) = session(tx, stream.as_str()) else { return };
+    match session.state {
+        SessionState::Live | SessionState::Silent { .. } => {
+            session.ordered_end = Some(reason);
+            rows::put(tx, &session);
+        }
+        SessionState::Interrupted { since, .. } => end(tx, session, since, reason),
+        SessionState::Ended { .. } => {}
+    }
+}
+
 fn apply_report(tx: &mut Transaction<'_>, id: ReportId, changes: Vec<Change>) {
     match rows::latest_report(tx, id.node) {
         Some(latest) if id.repeats(latest.id) => return,
@@ -114,6 +133,7 @@ fn apply_change(tx: &mut Transaction<'_>, node: NodeId, change: Change, new_id: 
             resumed_at: at,
             feed,
             peak_viewers,
+            ordered_end: None,
         };
         return match open {
             Some(session) => go_on(tx, session, reported),
@@ -128,7 +148,7 @@ fn apply_change(tx: &mut Transaction<'_>, node: NodeId, change: Change, new_id: 
     match kind {
         ChangeKind::Live(_) => {}
         ChangeKind::Silent => interrupt(tx, session, SessionState::Silent { since }),
-        ChangeKind::Lost => wait_for_publisher(tx, session, since, EndReason::Timeout),
+        ChangeKind::Lost(reason) => wait_for_publisher(tx, session, since, reason),
         ChangeKind::Ended(reason) => end(tx, session, since, reason),
     }
 }
@@ -141,6 +161,13 @@ fn start(tx: &mut Transaction<'_>, session: &Session) {
 /// Continues a session with a reported publisher. `reported` is the session that it would start.
 fn go_on(tx: &mut Transaction<'_>, mut session: Session, reported: Session) {
     let at = reported.started_at;
+    // The encoder is back at another node before its first has reported the end.
+    if let Some(reason) = session.ordered_end.filter(|_| session.node != reported.node) {
+        let since = session.stopped_at().unwrap_or(at);
+        end(tx, session, since, reason);
+        return start(tx, &reported);
+    }
+
     match session.state {
         SessionState::Interrupted { since, until, reason }
             // The second bound is for a loss that was noticed late, as after a restart.
@@ -200,11 +227,16 @@ fn wait_for_publisher(
     since: LogTime,
     reason: EndReason,
 ) {
+    if let Some(reason) = session.ordered_end {
+        return end(tx, session, since, reason);
+    }
     let until = tx.at + RESUME_WITHIN;
     interrupt(tx, session, SessionState::Interrupted { since, until, reason });
 }
 
 fn end(tx: &mut Transaction<'_>, mut session: Session, since: LogTime, reason: EndReason) {
+    // A switcher may see its input end before it learns why.
+    let reason = session.ordered_end.take().unwrap_or(reason);
     session.state = SessionState::Ended { since, until: tx.at + KEPT_FOR, reason };
 
     if rows::count(tx) > SESSIONS_MAX {

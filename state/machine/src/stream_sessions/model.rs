@@ -28,6 +28,8 @@ pub struct Session {
     pub feed: Feed,
     /// The most viewers at one time, on all nodes together.
     pub peak_viewers: u32,
+    /// A back end has disconnected or banned it, and its node has not reported that yet.
+    pub ordered_end: Option<EndReason>,
 }
 
 impl Session {
@@ -224,8 +226,8 @@ pub enum ChangeKind {
     Live(Feed),
     /// It is connected, but sends nothing.
     Silent,
-    /// It is gone, without having ended the stream.
-    Lost,
+    /// It is gone, without having ended the stream. That is the reason if no other comes.
+    Lost(EndReason),
     /// The stream was ended.
     Ended(EndReason),
 }

@@ -13,10 +13,12 @@ use super::{
 };
 use crate::{
     outbox::{self, Outbox, ReceiverId},
+    stream_bans::{self, StreamBans, Target},
     tests::Replica,
 };
 
 const RECEIVER: ReceiverId = ReceiverId(1);
+const LOST: ChangeKind = ChangeKind::Lost(EndReason::Timeout);
 const STOPPED: ChangeKind = ChangeKind::Ended(EndReason::Stopped);
 
 struct Cluster {
@@ -113,7 +115,7 @@ fn the_end_has_the_source_the_duration_and_the_peak() {
 fn a_session_without_a_publisher_ends_once_and_is_forgotten_later() {
     let mut cluster = Cluster::new();
     cluster.report(1, live());
-    cluster.report(1, ChangeKind::Lost);
+    cluster.report(1, LOST);
     cluster.pass(RESUME_WITHIN - Duration::from_millis(1), &[1]);
     assert_eq!(cluster.events(), "started@1 interrupted@1");
 
@@ -167,7 +169,7 @@ fn a_node_that_was_down_for_an_hour_neither_counts_that_time_nor_resumes() {
 
 #[test]
 fn a_change_of_node_gives_the_same_events_whichever_report_comes_first() {
-    for reports in [[(1, ChangeKind::Lost), (2, live())], [(2, live()), (1, ChangeKind::Lost)]] {
+    for reports in [[(1, LOST), (2, live())], [(2, live()), (1, LOST)]] {
         let mut cluster = Cluster::new();
         cluster.report(1, live());
         reports.into_iter().for_each(|(node, kind)| cluster.report(node, kind));
@@ -207,6 +209,26 @@ fn another_input_is_a_switch_and_a_slate_keeps_the_encoder_before_it() {
     assert_eq!(cluster.last()["address"], "192.0.2.7");
 }
 
+#[test]
+fn a_disconnection_ends_the_session_whatever_is_reported_next() {
+    let disconnect = stream_bans::Command::Disconnect(Target::stream("show".into()));
+    for (before, after, events) in [
+        (live(), (1, STOPPED), "started@1 ended@1"),
+        (live(), (1, LOST), "started@1 ended@1"),
+        (live(), (2, live()), "started@1 ended@1 started@2"),
+        (LOST, (1, STOPPED), "started@1 interrupted@1 ended@1"),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.report(1, live());
+        cluster.report(1, before);
+        cluster.replica.apply::<StreamBans>(&disconnect).unwrap();
+        cluster.report(after.0, after.1);
+
+        assert_eq!(cluster.events(), events);
+        assert!(cluster.webhooks().iter().any(|(_, session)| session["reason"] == "disconnected"));
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
@@ -216,7 +238,7 @@ proptest! {
     ) {
         let mut cluster = Cluster::new();
         for (node, step, ms) in steps {
-            let kinds = [live(), live(), ChangeKind::Silent, ChangeKind::Lost, STOPPED];
+            let kinds = [live(), live(), ChangeKind::Silent, LOST, STOPPED];
             match kinds.into_iter().nth(step.into()) {
                 Some(kind) => {
                     cluster.report_all(node, vec![Change { age_ms: ms, ..change(kind) }]);
