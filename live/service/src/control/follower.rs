@@ -28,7 +28,7 @@ pub(crate) async fn start(log: &LogClient, registry: &StreamRegistry) {
         loop {
             match updates.next().await {
                 Update::Events { events, .. } => {
-                    events.into_iter().for_each(|it| follower.apply(it))
+                    events.into_iter().for_each(|it| follower.apply(it));
                 }
                 Update::Gap => follower.load().await,
                 Update::Done(never, _) => match never {},

@@ -17,7 +17,10 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Domain, Table, Tick, Transaction, key};
+use crate::{
+    Domain, Table, Tick, Transaction, key,
+    stream_sessions::{self, EndReason},
+};
 
 /// Most bans of streams. Bans of viewers have as many again, so that they cannot prevent one.
 pub const BANS_MAX: u32 = 100_000;
@@ -131,6 +134,7 @@ impl Domain for StreamBans {
             }
             Command::Disconnect(target) => {
                 target.check()?;
+                end_session(tx, &target, EndReason::Disconnected);
                 Event::Disconnected(target, tx.at)
             }
             Command::DisconnectAudience(stream) => Event::AudienceDisconnected(stream, tx.at),
@@ -234,7 +238,14 @@ fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
     BANS.put(tx, &ban.target.key(), &ban);
     EXPIRIES.put(tx, &expiry_key(&ban), &(ban.until, ban.target.clone()));
     tx.emit::<StreamBans>(vec![Event::Banned(ban.target.clone())]);
+    end_session(tx, &ban.target, EndReason::Banned);
     Ok(ban)
+}
+
+fn end_session(tx: &mut Transaction<'_>, target: &Target, reason: EndReason) {
+    if target.viewer.is_none() {
+        stream_sessions::order_end(tx, &target.stream, reason);
+    }
 }
 
 fn lift(tx: &mut Transaction<'_>, target: &Target) -> Option<Ban> {
