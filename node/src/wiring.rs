@@ -1,10 +1,6 @@
 //! Node startup and graceful shutdown (draining).
 
-use std::{
-    net::{IpAddr, SocketAddr},
-    sync::Arc,
-    time::Duration,
-};
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use cluster_admin::{Process, ReadinessProbe};
@@ -15,6 +11,7 @@ use im_server::{Chat, Mint};
 use live_service::LiveService;
 use platform_http::Clock;
 use platform_log::LogClient;
+use platform_tls::Tls;
 use proto::{egress::command::Quota, media::Codec};
 use rooms_control::NodeGauges;
 use rooms_signal::node_api::{Call, Request, Requests};
@@ -76,17 +73,12 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
-    live.registry().set_back_end(services.stream_back_end());
-    let control = live_service::control::endpoints(gateway.state(), &live.registry());
-    let gateway = gateway.with_endpoints(control);
+    let gateway = with_streams(gateway, &live, &services).with_mesh(cluster.mesh());
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
-    let gateway = gateway.with_files(live.files()).with_mesh(cluster.mesh());
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
     let gateway = gateway.with_endpoints(library.endpoints());
-    let listener = listen(config.http()).await?;
-    crate::live::rtmps::start(&config, &tls, &live).await?;
-    crate::live::srt::start(&config, &live).await?;
+    let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let routes = metrics
         .router(webhooks.clone(), live.registry())
@@ -124,6 +116,15 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     webhooks.drain(WEBHOOKS_WITHIN).await;
     media.control.abort();
     shut(&cluster, &shards, media.threads).await
+}
+
+/// Lets the back end admit publishers and viewers, and the gateway serve and control streams.
+fn with_streams(gateway: Gateway, live: &LiveService, services: &ChatServices) -> Gateway {
+    let registry = live.registry();
+    registry.set_back_end(services.stream_back_end());
+
+    let control = live_service::control::endpoints(gateway.state(), &registry);
+    gateway.with_endpoints(control).with_files(live.files())
 }
 
 /// Refuses what cannot work on this host, and makes the data directory. Returns the addresses for
@@ -240,8 +241,15 @@ async fn shut(
     Ok(())
 }
 
-async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
-    TcpListener::bind(address).await.with_context(|| format!("listening on {address}"))
+/// Opens the listener for HTTP, which it returns, and those for RTMPS and SRT.
+async fn listen(config: &Config, tls: &Tls, live: &LiveService) -> anyhow::Result<TcpListener> {
+    let address = config.http();
+    let listener = TcpListener::bind(address).await;
+    let listener = listener.with_context(|| format!("listening on {address}"))?;
+
+    crate::live::rtmps::start(config, tls, live).await?;
+    crate::live::srt::start(config, live).await?;
+    Ok(listener)
 }
 
 /// Chat's endpoints, and the tasks between them and the cluster.

@@ -96,9 +96,7 @@ pub struct LiveService {
     joins: Joins,
     /// Of exports, the webhooks of egresses, the URLs of ingresses, and the targets of streams.
     runners: [Runner; 4],
-    recordings: Recordings,
-    catalog: Arc<ClusterCatalog>,
-    file_reports: FileReports,
+    files: RecordedFiles,
     reports: Reporter<Egresses>,
     stream_reports: StreamReports,
 }
@@ -111,8 +109,8 @@ impl LiveService {
     /// The RTMP port is taken, or recordings or saved jobs cannot be read.
     pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
-        let Settings { data, keys, images, rtmp: address, pull_private_networks, .. } = settings;
-        let listener = listen(address).await?;
+        let Settings { data, keys, pull_private_networks, egress_private_networks, .. } = settings;
+        let listener = listen(settings.rtmp).await?;
         let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
@@ -124,36 +122,32 @@ impl LiveService {
         let reports = Reporter::start(&log);
         let stream_reports = StreamReports::start(&log, &mesh, &registry);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
-        let place = Arc::new(PublicAddress::new(settings.public_url, parts.member_url));
-        let has_s3 = config.store.is_some();
-        let catalog = ClusterCatalog::new(&log, &mesh, &store, &webhooks, &place, has_s3);
-        let (file_reports, events) =
-            FileReports::start(&log, webhooks.clone(), reports.clone(), place, has_s3);
-        let recordings = open_recordings(&registry, config, &store, &catalog, events).await?;
+        let place = PublicAddress::new(settings.public_url, parts.member_url);
+        let cluster = Cluster { log: &log, mesh: &mesh, store: &store, webhooks: &webhooks };
+        let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
+        let recordings = &files.recordings;
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
-        let jobs = RecordingJobs::open(&log, &registry, &recordings, thumbnailer, &data);
+        let jobs = RecordingJobs::open(&log, &registry, recordings, thumbnailer, &data);
         let jobs = jobs.map_err(doing("reading recording.json"))?;
-        let joins = Joins::start(&log, &recordings);
+        let joins = Joins::start(&log, recordings);
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 
-        let has_worker = worker.is_some();
         let transcoders =
             Transcoders::new(worker.as_deref()).with_whep_limit(settings.whep_transcoders);
-        let guard =
-            TargetGuard { allows_private: Reloadable::new(settings.egress_private_networks) };
+        let guard = TargetGuard { allows_private: Reloadable::new(egress_private_networks) };
         let context = EgressContext::new(
             worker.clone(),
-            images,
+            settings.images,
             &registry,
-            &recordings,
+            recordings,
             taps,
             &reports,
             &guard,
             &parts.api_keys,
         );
         let runners = [
-            catalog.start_exports(&buckets, worker),
+            files.catalog.start_exports(&buckets, worker.clone()),
             webhooks.start_for_egresses(guard.allows_private.clone()),
             pulls.start_ingresses(&log, &parts.api_keys, parts.open_demuxer),
             forwarding::start(&log, &registry, context.pusher(), &parts.api_keys),
@@ -167,23 +161,20 @@ impl LiveService {
         let rtmp_server = rtmp::RtmpServer::new(registry.clone(), settings.rtmp_per_address);
         tokio::spawn(rtmp_server.serve(listener));
         let auth = Authenticator::new(parts.api_keys, log);
-        let routes = routes(&registry, &hls, &recordings, &jobs, &joins, &pulls, auth);
         let service = Self {
+            routes: routes(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
             play_referers,
             registry,
             origin: Arc::new(origin),
             rtmp_server,
-            routes,
             hls,
-            has_worker,
+            has_worker: worker.is_some(),
             egress,
             pulls,
             jobs,
             joins,
             runners,
-            recordings,
-            catalog,
-            file_reports,
+            files,
             reports,
             stream_reports,
         };
@@ -226,7 +217,7 @@ impl LiveService {
     /// The recordings of this node.
     #[must_use]
     pub fn recordings(&self) -> Recordings {
-        self.recordings.clone()
+        self.files.recordings.clone()
     }
 
     /// The job that records a stream on request. It is leased while the stream is published.
@@ -283,11 +274,11 @@ impl LiveService {
         };
         // The leader releases what is left.
         let _ = timeout(STOP_WITHIN, released).await;
-        if timeout(STOP_WITHIN, self.recordings.close()).await.is_err() {
+        if timeout(STOP_WITHIN, self.files.recordings.close()).await.is_err() {
             tracing::warn!("some recordings were not finished in time; the next start does it");
         }
-        self.catalog.stop();
-        self.file_reports.flush().await;
+        self.files.catalog.stop();
+        self.files.reports.flush().await;
         tokio::join!(self.reports.flush(), self.stream_reports.stop());
     }
 }
@@ -332,22 +323,47 @@ fn routes(
         .merge(recordings.time_shift_router())
 }
 
-/// Opens the folder of recordings, with the cluster's catalog behind it.
-async fn open_recordings(
-    registry: &StreamRegistry,
-    config: record::Config,
-    store: &Store,
-    catalog: &Arc<ClusterCatalog>,
-    events: mpsc::Sender<record::Event>,
-) -> Result<Recordings, StartError> {
-    let volume = Arc::clone(store.volume(Collection::Recordings));
-    let reserve = DiskReserve::new(move |bytes| volume.reserve(bytes));
-    let opening = doing(format!("opening the recordings in {}", config.folder.display()));
+/// The parts of the node through which recorded files reach the cluster.
+#[derive(Clone, Copy)]
+struct Cluster<'a> {
+    log: &'a LogClient,
+    mesh: &'a Mesh,
+    store: &'a Store,
+    webhooks: &'a Webhooks,
+}
 
-    let config = record::Config { reserve, catalog: Some(catalog.clone()), ..config };
-    let recordings = Recordings::open(registry.clone(), config, events).await.map_err(opening)?;
-    catalog.start(&recordings);
-    Ok(recordings)
+/// The folder of recordings, with the cluster's catalog behind it.
+struct RecordedFiles {
+    recordings: Recordings,
+    catalog: Arc<ClusterCatalog>,
+    reports: FileReports,
+}
+
+impl RecordedFiles {
+    async fn open(
+        registry: &StreamRegistry,
+        config: record::Config,
+        place: PublicAddress,
+        egress_reports: &Reporter<Egresses>,
+        cluster: Cluster<'_>,
+    ) -> Result<Self, StartError> {
+        let Cluster { log, mesh, store, webhooks } = cluster;
+        let place = Arc::new(place);
+        let has_s3 = config.store.is_some();
+        let catalog = ClusterCatalog::new(log, mesh, store, webhooks, &place, has_s3);
+        let (reports, events) =
+            FileReports::start(log, webhooks.clone(), egress_reports.clone(), place, has_s3);
+
+        let volume = Arc::clone(store.volume(Collection::Recordings));
+        let reserve = DiskReserve::new(move |bytes| volume.reserve(bytes));
+        let opening = doing(format!("opening the recordings in {}", config.folder.display()));
+
+        let config = record::Config { reserve, catalog: Some(catalog.clone()), ..config };
+        let recordings = Recordings::open(registry.clone(), config, events).await;
+        let recordings = recordings.map_err(opening)?;
+        catalog.start(&recordings);
+        Ok(Self { recordings, catalog, reports })
+    }
 }
 
 fn doing(what: impl Into<String>) -> impl FnOnce(io::Error) -> StartError {
