@@ -282,8 +282,8 @@ impl Connection {
         }
     }
 
-    fn decrypt(&self, index: u64, packet: &mut HeldPacket) -> bool {
-        let (Some(keys), Some(parity)) = (&self.keys, packet.key) else { return true };
+    fn decrypt(&mut self, index: u64, packet: &mut HeldPacket) -> bool {
+        let (Some(keys), Some(parity)) = (&mut self.keys, packet.key) else { return true };
         let (_, payload) = packet.datagram.split_at_mut(HEADER_BYTES);
         keys.decrypt(index, parity, payload)
     }

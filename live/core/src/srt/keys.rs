@@ -45,11 +45,15 @@ pub(super) struct Keys {
     /// The packet index after the newest packet with the even key, and with the odd one.
     after_even: u64,
     after_odd: u64,
+    /// The parity of the packets that are being decrypted, and the first index of their run.
+    run: (KeyParity, u64),
 }
 
 struct StreamKey {
     parity: KeyParity,
     first_index: u64,
+    /// The first index of the run that it has decrypted.
+    used_from: Option<u64>,
     bytes: Vec<u8>,
     cipher: DecryptingKey,
 }
@@ -75,6 +79,7 @@ impl Keys {
             stream_keys: VecDeque::new(),
             after_even: 0,
             after_odd: 0,
+            run: (KeyParity::Even, 0),
         };
         keys.refresh(message)?;
         Ok(keys)
@@ -113,10 +118,19 @@ impl Keys {
         *after = (index + 1).max(*after);
     }
 
-    /// Decrypts a payload in place. `false`: no key is known for it.
-    pub(super) fn decrypt(&self, index: u64, parity: KeyParity, payload: &mut [u8]) -> bool {
-        let applies = |key: &&StreamKey| key.parity == parity && key.first_index <= index;
-        let Some(key) = self.stream_keys.iter().rev().find(applies) else { return false };
+    /// Decrypts the next payload in place. `false`: no key is known for it.
+    pub(super) fn decrypt(&mut self, index: u64, parity: KeyParity, payload: &mut [u8]) -> bool {
+        if self.run.0 != parity {
+            self.run = (parity, index);
+        }
+        let (_, run_start) = self.run;
+
+        let applies = |key: &&mut StreamKey| key.parity == parity && key.first_index <= index;
+        let Some(key) = self.stream_keys.iter_mut().rev().find(applies) else { return false };
+        // A key serves one run. If its successor's announcement is lost, it would yield noise.
+        if *key.used_from.get_or_insert(run_start) != run_start {
+            return false;
+        }
 
         // The last two bytes count the blocks of the packet.
         let nonce = u128::from_be_bytes(self.salt) & !0xFFFF;
@@ -143,6 +157,7 @@ impl Keys {
         self.stream_keys.push_back(StreamKey {
             parity,
             first_index,
+            used_from: None,
             bytes: bytes.to_vec(),
             cipher,
         });

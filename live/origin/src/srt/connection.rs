@@ -1,6 +1,6 @@
 //! One SRT caller, from its admission to its end.
 
-use std::{sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use live_core::{
     srt::{CloseReason, ConnectRequest, Connection, Event, Rejection, Statistics, Terms},
@@ -24,6 +24,9 @@ const SILENT_FOR_MAX: Duration = Duration::from_secs(30);
 /// How long a caller is remembered after its end: as long as libsrt repeats a handshake. Each
 /// repetition must get the same answer, and must not cost another question to the back end.
 const LINGER: Duration = Duration::from_secs(3);
+/// A caller that has stopped repeating its request for this long has given up. libsrt repeats it
+/// four times a second.
+const GIVEN_UP_AFTER: Duration = Duration::from_millis(1_500);
 
 /// Why a push ends without the caller saying so.
 #[derive(Debug, thiserror::Error)]
@@ -52,11 +55,7 @@ pub(super) async fn serve(
     request: ConnectRequest,
     mut datagrams: mpsc::Receiver<Vec<u8>>,
 ) {
-    let admitted = admit(&context, path, &request).await;
-    // One answer serves all the repetitions that came meanwhile.
-    while datagrams.try_recv().is_ok() {}
-
-    match admitted {
+    match admit_if_still_waiting(&context, path, &request, &mut datagrams).await {
         Ok((terms, publisher)) => {
             metrics::counter!("stoa_srt_connections_total").increment(1);
             let now = context.clock.now();
@@ -77,6 +76,32 @@ pub(super) async fn serve(
             let _always_elapses = timeout(LINGER, repeat).await;
         }
     }
+}
+
+/// Admits a caller while it repeats its request. One answer serves all the repetitions, and a
+/// caller that is not admitted yet must not fill its queue, so they are dropped.
+async fn admit_if_still_waiting(
+    context: &Arc<ServerContext>,
+    path: Path,
+    request: &ConnectRequest,
+    datagrams: &mut mpsc::Receiver<Vec<u8>>,
+) -> Result<(Terms, Publisher), Rejection> {
+    let mut admission = pin!(admit(context, path, request));
+    let mut repeated_at = None;
+    let admitted = loop {
+        tokio::select! {
+            admitted = &mut admission => break admitted?,
+            Some(_) = datagrams.recv() => repeated_at = Some(context.clock.now()),
+        }
+    };
+
+    // It would hold the stream's name against its own next attempt.
+    let is_silent = repeated_at.is_some_and(|at| context.clock.now().since(at) > GIVEN_UP_AFTER);
+    if is_silent && datagrams.is_empty() {
+        tracing::info!(stream = %admitted.1.name(), "SRT caller gave up before it was admitted");
+        return Err(Rejection::Unavailable);
+    }
+    Ok(admitted)
 }
 
 /// The passphrase is checked first, so that a caller without it never holds a stream's name.
@@ -190,7 +215,7 @@ impl Caller {
     /// Datagrams are answered at once, but delivered only at timeouts, a few at a time.
     async fn read_until_timeout(&mut self, now: Instant) {
         let deadline = self.connection.next_timeout().unwrap_or(now);
-        let mut elapsed = std::pin::pin!(sleep(deadline.since(now)));
+        let mut elapsed = pin!(sleep(deadline.since(now)));
         loop {
             tokio::select! {
                 () = &mut elapsed => break,

@@ -64,9 +64,9 @@ export const passOn = (file, url) => new Tool("ffmpeg", ["-hide_banner", "-logle
  * GStreamer's RTSP server, which sends a file as a camera would: to whoever names itself `me` with the password
  * `se:cret`.
  */
-export function camera(port, file) {
+export function camera(port, file, audio = "aac") {
   const script = new URL("../../../../live/origin/tests/it/rtsp_server.py", import.meta.url).pathname;
-  return new Tool(DEBIAN_PYTHON, [script, `${port}`, file]);
+  return new Tool(DEBIAN_PYTHON, [script, `${port}`, file, "h264", audio]);
 }
 
 /** Has an ffmpeg decode `seconds` of a stream: the codec of its frames, and how many there were. */

@@ -129,6 +129,22 @@ fn each_packet_gets_its_own_key_whether_that_is_announced_early_late_or_twice() 
     assert_eq!(delivered(&mut connection, 120), [0, 1, 2, 3, 4, 5].map(|index| (index, false)));
 }
 
+#[test]
+fn packets_whose_key_was_never_announced_are_lost_and_not_decrypted_with_an_older_one() {
+    let mut connection = connect(0, 120, true);
+    let announce = |old| control(ControlType::KEY_REQUEST, 0, &key_material(&[old, old + 1], 32));
+    connection.handle_datagram(at_ms(0), announce(0));
+    for number in 0..4 {
+        connection.handle_datagram(at_ms(0), data(number.into(), 0, Some(number)));
+    }
+    assert_eq!(delivered(&mut connection, 120), [(0, false), (1, false)]);
+
+    connection.handle_datagram(at_ms(120), announce(3));
+    connection.handle_datagram(at_ms(120), data(4, 0, Some(3)));
+    connection.handle_datagram(at_ms(120), data(5, 0, Some(4)));
+    assert_eq!(delivered(&mut connection, 120), [(4, true), (5, false)]);
+}
+
 /// The packets whose delivery is checked. Further ones follow, which reveal a loss of the last.
 const PACKETS: u64 = 300;
 
