@@ -210,7 +210,7 @@ pub struct LegacyAudio {
     /// The codec.
     pub codec: LegacyCodec,
     /// When the first sample, or the first frame that begins in `data`, is heard, on the clock of
-    /// the publisher's other frames.
+    /// the publisher's other frames. The same time as before says that this follows at once.
     pub pts: Time,
     /// The payload of a tag, a PES packet or an RTP packet. It need not begin or end with a frame.
     /// Empty in an [announcement](Self::announcement).

@@ -43,13 +43,15 @@ pub struct Splitter {
     pts: Option<Time>,
     /// Buffered bytes from before that payload.
     earlier_bytes: usize,
+    /// The time of the frame whose beginning is buffered.
+    begun_at: Option<Time>,
 }
 
 impl Splitter {
-    /// Takes a payload, with the time of the first frame that begins in it. Call
+    /// Takes a payload, with the time of the first frame that begins in it, if it has one. Call
     /// [`Self::poll_frame`] until it returns `None` to free the buffer.
-    pub fn handle_input(&mut self, pts: Time, payload: &[u8]) {
-        self.pts = Some(pts);
+    pub fn handle_input(&mut self, pts: Option<Time>, payload: &[u8]) {
+        self.pts = pts;
         self.earlier_bytes = self.buffer.len();
         self.buffer.extend_from_slice(payload);
     }
@@ -63,11 +65,14 @@ impl Splitter {
             self.buffer.advance(1);
             self.earlier_bytes = self.earlier_bytes.saturating_sub(1);
         };
+        if self.earlier_bytes == 0 {
+            self.begun_at = self.pts.take();
+        }
         if self.buffer.len() < len {
             return None;
         }
 
-        let pts = if self.earlier_bytes == 0 { self.pts.take() } else { None };
+        let pts = self.begun_at.take();
         self.earlier_bytes = self.earlier_bytes.saturating_sub(len);
         Some(MpegFrame { layer, pts, data: self.buffer.split_to(len).freeze() })
     }
@@ -111,7 +116,7 @@ mod tests {
     }
 
     fn split(splitter: &mut Splitter, pts: u64, payload: &[u8]) -> Vec<MpegFrame> {
-        splitter.handle_input(Time(pts), payload);
+        splitter.handle_input(Some(Time(pts)), payload);
         std::iter::from_fn(|| splitter.poll_frame()).collect()
     }
 
@@ -144,6 +149,16 @@ mod tests {
         let times: Vec<_> = frames.iter().map(|frame| frame.pts).collect();
         assert_eq!(times, [Some(Time(10)), None, Some(Time(20)), None]);
         assert!(frames.iter().all(|found| found.data == frame()));
+    }
+
+    #[test]
+    fn a_frame_in_fragments_has_the_time_of_the_first() {
+        let mut splitter = Splitter::default();
+
+        assert!(split(&mut splitter, 10, &frame()[..300]).is_empty());
+        let frames = split(&mut splitter, 20, &frame()[300..]);
+
+        assert_eq!(frames[0].pts, Some(Time(10)));
     }
 
     proptest! {

@@ -65,6 +65,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
 /// Transcodes one publisher's audio.
 #[derive(Default)]
 struct AacTranscoder {
+    latest_pts: Option<Time>,
     splitter: Splitter,
     mpeg_decoder: Option<(Layer, decoder::Audio)>,
     resampler: Resampler,
@@ -99,12 +100,15 @@ impl Placement {
 impl AacTranscoder {
     /// The units that a packet completes. What cannot be decoded is left out.
     fn take(&mut self, audio: &LegacyAudio) -> anyhow::Result<Vec<Unit>> {
+        let is_continued = self.latest_pts.replace(audio.pts) == Some(audio.pts);
+        let pts = (!is_continued).then_some(audio.pts);
+
         let mut units = Vec::new();
         let (format, expand): (PcmFormat, fn(u8) -> i16) = match audio.codec {
             LegacyCodec::Alaw(format) => (format, g711::from_alaw),
             LegacyCodec::Mulaw(format) => (format, g711::from_mulaw),
             LegacyCodec::Mpeg => {
-                self.splitter.handle_input(audio.pts, &audio.data);
+                self.splitter.handle_input(pts, &audio.data);
                 while let Some(frame) = self.splitter.poll_frame() {
                     if let Some(block) = self.decode_mpeg(&frame)? {
                         self.encode(frame.pts, &block, &mut units)?;
@@ -115,7 +119,7 @@ impl AacTranscoder {
         };
 
         if let Some(block) = decode_g711(&audio.data, format, expand) {
-            self.encode(Some(audio.pts), &block, &mut units)?;
+            self.encode(pts, &block, &mut units)?;
         }
         Ok(units)
     }
