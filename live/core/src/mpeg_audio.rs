@@ -66,7 +66,7 @@ impl Splitter {
             self.earlier_bytes = self.earlier_bytes.saturating_sub(1);
         };
         if self.earlier_bytes == 0 {
-            self.begun_at = self.pts.take();
+            self.begun_at = self.pts.take().or(self.begun_at);
         }
         if self.buffer.len() < len {
             return None;

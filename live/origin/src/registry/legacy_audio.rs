@@ -6,7 +6,7 @@
 
 use std::{
     future::poll_fn,
-    sync::{Arc, atomic::Ordering},
+    sync::Arc,
     task::{Context, Poll, ready},
     time::Duration,
 };
@@ -63,7 +63,7 @@ impl Publisher {
                 let pool = &self.registry.shared.config.aac_transcoders;
                 let aac = self.aac.get_or_init(|| Mutex::new(AacTranscoding::new(pool.clone())));
                 aac.lock().on_audio(self, audio);
-                self.stream.owner.load(Ordering::Relaxed) == self.ticket
+                self.is_publishing()
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, future::pending, time::Duration};
 
+use live_core::failover::Input;
 use live_origin::{
     Dialer, StreamRegistry,
     registry::{Publisher, PublisherSource, StreamError},
@@ -158,7 +159,7 @@ impl PullWorker {
     pub(super) async fn acquire(&self, stream: &StreamName) -> Result<Publisher, StreamError> {
         let give_up_at = Instant::now() + HANDED_OVER_WITHIN;
         loop {
-            match self.registry.acquire(stream).await {
+            match self.registry.acquire_source(stream, Input::Primary).await {
                 Err(StreamError::Busy) if Instant::now() < give_up_at => sleep(NAME_EVERY).await,
                 acquired => return Ok(acquired?.with_source(PublisherSource::PULL)),
             }
