@@ -99,7 +99,7 @@ fn mpeg_audio(data: &[u8]) {
         let mut splitter = live_core::mpeg_audio::Splitter::default();
         let mut frames = Vec::new();
         for part in data.chunks(step) {
-            splitter.handle_input(live_core::media::Time(0), part);
+            splitter.handle_input(None, part);
             frames.extend(std::iter::from_fn(|| splitter.poll_frame()).map(|frame| frame.data));
         }
         frames

@@ -235,6 +235,8 @@ metrics! {
         Counter stoa_live_audiences_unannounced_total()
             "Watched streams beyond the 6500 whose viewers other nodes learn of, each second."
         Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
+        Counter stoa_live_switches_total(source) "Sources put on air: primary, backup or slate."
+        Counter stoa_live_slate_failures_total() "Slates that could not be made."
         Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
         Counter stoa_live_push_failures_total() "Failed pushes to other servers."
         Counter stoa_live_targets_refused_total() "Targets of streams beyond 1000 on a node."
@@ -257,7 +259,7 @@ metrics! {
         Counter stoa_srt_packets_missed_total() "SRT packets that were asked for again."
         Counter stoa_srt_packets_lost_total() "SRT packets not repaired in time."
         Counter stoa_srt_packets_invalid_total() "Malformed or stray datagrams on the SRT port."
-        Counter stoa_srt_packets_dropped_total() "SRT datagrams beyond a full queue."
+        Counter stoa_srt_packets_dropped_total() "SRT datagrams not queued or not sent."
         Counter stoa_hls_playlists_total() "Playlists served."
         Counter stoa_hls_files_total() "Segments and parts served."
         Counter stoa_hls_relay_requests_total() "Playlists and files requested from other nodes."

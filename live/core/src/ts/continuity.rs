@@ -23,7 +23,9 @@ pub(super) struct ContinuityCounter {
 impl ContinuityCounter {
     pub(super) fn check(&mut self, packet: &Packet<'_>) -> Continuity {
         let last = self.last.replace(packet.counter);
-        if last == Some(packet.counter) && self.last_payload == packet.payload {
+        // Without a counter, equal payloads within a PES packet may well be silence or filler.
+        let may_be_duplicate = self.is_counting || packet.is_unit_start;
+        if may_be_duplicate && last == Some(packet.counter) && self.last_payload == packet.payload {
             return Continuity::Duplicate;
         }
         self.last_payload.clear();

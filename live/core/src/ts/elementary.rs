@@ -26,6 +26,8 @@ pub(super) struct ElementaryStream {
     counter: ContinuityCounter,
     assembler: PesAssembler,
     reader: Reader,
+    /// Its latest packet was.
+    is_scrambled: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -67,7 +69,13 @@ impl ElementaryStream {
 
         output.demuxed.push_back(announcement);
         let assembler = PesAssembler::new(kind);
-        Some(Self { entry, counter: ContinuityCounter::default(), assembler, reader })
+        Some(Self {
+            entry,
+            counter: ContinuityCounter::default(),
+            assembler,
+            reader,
+            is_scrambled: false,
+        })
     }
 
     pub(super) fn handle_packet(
@@ -75,6 +83,12 @@ impl ElementaryStream {
         packet: &Packet<'_>,
         output: &mut Output,
     ) -> Result<(), TsError> {
+        self.is_scrambled = packet.is_scrambled;
+        if packet.is_scrambled {
+            self.discard(output);
+            return Ok(());
+        }
+
         let continuity = self.counter.check(packet);
         if continuity == Continuity::Duplicate {
             output.losses.duplicates += 1;
@@ -114,6 +128,7 @@ impl ElementaryStream {
     /// Why nothing of it is passed on, although its codec is carried.
     pub(super) const fn dropped(&self) -> Option<DroppedTrack> {
         match &self.reader {
+            _ if self.is_scrambled => Some(DroppedTrack::Scrambled),
             Reader::Video(video) if video.lacks_keyframes() => Some(DroppedTrack::NoKeyframe),
             Reader::Aac(aac) if aac.is_unreadable() => Some(DroppedTrack::UnreadableAudio),
             Reader::Video(_) | Reader::Aac(_) | Reader::Legacy { .. } => None,

@@ -158,6 +158,9 @@ pub enum DroppedTrack {
     /// A track is marked as private data and nothing else.
     #[error("a track is dropped: the transport stream does not name its codec")]
     Unnamed,
+    /// Its packets are encrypted for conditional access.
+    #[error("a track is dropped: it is scrambled")]
+    Scrambled,
     /// Hundreds of frames have come, and decoding can begin at none.
     #[error("the video is dropped: no key frame with parameter sets arrives whole")]
     NoKeyframe,

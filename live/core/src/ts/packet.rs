@@ -99,19 +99,19 @@ pub(super) struct Packet<'a> {
     pub(super) counter: u8,
     /// The counter may jump here, although nothing was lost.
     pub(super) is_discontinuous: bool,
+    pub(super) is_scrambled: bool,
     pub(super) payload: &'a [u8],
 }
 
 impl<'a> Packet<'a> {
-    /// `None`: it has no payload, or is malformed, scrambled or marked as damaged. Even the PID of
+    /// `None`: it has no payload, or is malformed or marked as damaged. Even the PID of
     /// a damaged packet may be wrong, so the next counter of its stream tells of the loss.
     pub(super) fn read(bytes: &'a [u8; PACKET_BYTES]) -> Option<Self> {
         let [_, high, low, flags, rest @ ..] = bytes;
         let is_damaged = high & 0x80 != 0;
-        let is_scrambled = flags & 0xC0 != 0;
         let has_adaptation = flags & 0x20 != 0;
         let has_payload = flags & 0x10 != 0;
-        if is_damaged || is_scrambled || !has_payload {
+        if is_damaged || !has_payload {
             return None;
         }
 
@@ -126,6 +126,7 @@ impl<'a> Packet<'a> {
             is_unit_start: high & 0x40 != 0,
             counter: flags & 0x0F,
             is_discontinuous: adaptation.first().is_some_and(|flags| flags & 0x80 != 0),
+            is_scrambled: flags & 0xC0 != 0,
             payload,
         })
     }

@@ -10,7 +10,7 @@ use super::{
     muxer::{AAC, AUDIO, FRAME_TICKS, H264, IDR, Muxer, SETS, VIDEO, adts, picture, sized_pes},
     number,
 };
-use crate::ts::{Demuxer, Losses, TsError, packet::SKIPPED_BYTES_MAX};
+use crate::ts::{Demuxer, DroppedTrack, Losses, TsError, packet::SKIPPED_BYTES_MAX};
 
 /// The packets of the tables before the first frame, and of each frame.
 const TABLE_PACKETS: usize = 2;
@@ -43,6 +43,24 @@ fn a_packet_that_is_marked_as_damaged_is_lost() {
     let mut muxer = seven_frames();
     muxer.packets[packets_of(2).start + 1][1] |= 0x80;
     assert_eq!(Outcome::of(&muxer.bytes()).video(), [0, 1, 5, 6]);
+}
+
+#[test]
+fn a_scrambled_track_is_reported() {
+    let mut muxer = seven_frames();
+    muxer.packets[packets_of(2).start..].iter_mut().for_each(|packet| packet[3] |= 0x80);
+
+    let outcome = Outcome::of(&muxer.bytes());
+    assert_eq!(outcome.video(), [0]);
+    assert_eq!(outcome.dropped_track, Some(DroppedTrack::Scrambled));
+}
+
+#[test]
+fn equal_payloads_are_no_duplicates_where_the_counter_stands_still() {
+    let mut muxer = Muxer::with(&[AAC]);
+    muxer.write(AUDIO, &sized_pes(0, &adts(1, 900)));
+    muxer.packets.iter_mut().for_each(|packet| packet[3] &= 0xF0);
+    assert_eq!(Outcome::of(&muxer.bytes()).numbers(MediaKind::Audio), [1]);
 }
 
 #[test]
