@@ -285,7 +285,7 @@ async fn what_another_server_sends_is_played_from_there_piece_by_piece() {
     let (mut frames, mut audio_frames) = (Vec::new(), Vec::new());
     while frames.len() < 30 || audio_frames.len() < 30 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");
-        match unit.unwrap().expect("it does not end") {
+        match unit.unwrap().expect("it does not end").into_unit().expect("its audio is AAC") {
             Unit::Frame(frame) if frame.kind == MediaKind::Video => frames.push(frame.dts),
             Unit::Frame(frame) => audio_frames.push(frame.dts),
             Unit::Video(config) => assert_eq!((config.width, config.height), (320, 180)),
