@@ -177,7 +177,8 @@ impl AacTranscoding {
 }
 
 fn report(publisher: &Publisher, fault: Option<String>) {
-    publisher.registry.report_fault(&publisher.stream, FaultStage::AudioTranscoder, fault);
+    let stage = FaultStage::AudioTranscoder;
+    publisher.with_hold(|hold| hold.registry.report_fault(&hold.stream, stage, fault));
 }
 
 #[cfg(test)]

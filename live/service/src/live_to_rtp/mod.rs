@@ -122,8 +122,9 @@ impl RtpSource {
     }
 
     /// Says whether video that cannot be sent unchanged is worth transcoding.
-    pub(crate) const fn want_transcoding(&mut self, is_wanted: bool) {
+    pub(crate) fn want_transcoding(&mut self, is_wanted: bool) {
         self.is_transcoding_wanted = is_wanted;
+        self.video.supervise(is_wanted);
     }
 
     /// Waits for what is new and can be sent, with the stream's audio as Opus where that can be
@@ -169,7 +170,11 @@ impl RtpSource {
             self.audio.config = Some(Arc::clone(config));
         }
         if !self.audio.is_opus() {
-            self.opus.push(unit);
+            let is_config = matches!(unit, Unit::Audio(_));
+            if !self.opus.push(unit) && is_config {
+                // The next process begins with the configuration that this one has missed.
+                self.opus.stop();
+            }
         } else if matches!(unit, Unit::Frame(_)) {
             out.push(unit);
         }

@@ -12,7 +12,10 @@ use proto::{
     media::{MediaKind, Source},
 };
 use sfu_shard::api::{Command, TrackSpec};
-use tokio::{sync::watch, time::Instant};
+use tokio::{
+    sync::watch,
+    time::{Instant, timeout},
+};
 
 use super::WhepInner;
 use crate::live_to_rtp::{self, RtpSource, State};
@@ -115,7 +118,13 @@ impl FeedTask {
         let mut alone_since = None;
         loop {
             self.decide_transcoding();
-            let Some(fresh) = self.packets.next(&mut follower).await else { break };
+            // A stream that hangs must not keep a transcoder that nobody watches.
+            let Ok(fresh) = timeout(TRANSCODER_IDLE_MAX, self.packets.next(&mut follower)).await
+            else {
+                self.tell_state();
+                continue;
+            };
+            let Some(fresh) = fresh else { break };
             let now = Instant::now();
             let [video, audio] = self.packets.take(&fresh, now.into_std());
             self.tell_state();
