@@ -73,11 +73,11 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
-    let gateway = with_streams(gateway, &live, &services).with_mesh(cluster.mesh());
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
+    let gateway = gateway.with_mesh(cluster.mesh());
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
-    let gateway = gateway.with_endpoints(library.endpoints());
+    let gateway = with_streams(gateway.with_endpoints(library.endpoints()), &live, &services);
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let routes = metrics
@@ -119,6 +119,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
 }
 
 /// Lets the back end admit publishers and viewers, and the gateway serve and control streams.
+/// The library must have started: an encoder that came before its failover would take its name.
 fn with_streams(gateway: Gateway, live: &LiveService, services: &ChatServices) -> Gateway {
     let registry = live.registry();
     registry.set_back_end(services.stream_back_end());
