@@ -28,16 +28,18 @@ const X264 = ["-c:v", "libx264", "-preset", "veryfast"];
 const byFfmpeg = (coder, more = []) => (file) =>
   push(file, { size: "160x120", seconds: SECONDS, pace: [], format: "mpegts", coder, more: ["-g", "10", ...more] }).ended;
 
-function byGstreamer(file) {
-  const video = `videotestsrc pattern=snow num-buffers=${SECONDS * 25} ! video/x-raw,format=I420,width=160,height=120,framerate=25/1 ! x264enc key-int-max=10`;
-  const audio = `audiotestsrc samplesperbuffer=4800 num-buffers=${SECONDS * 10} ! audio/x-raw,rate=48000 ! avenc_aac ! aacparse`;
-  return run("gst-launch-1.0", `-q mpegtsmux name=mux ! filesink location=${file} ${video} ! mux. ${audio} ! mux.`.split(" "));
+/** GStreamer's muxer, with frames from ffmpeg. */
+async function byGstreamer(file) {
+  await byFfmpeg(X264)(`${file}.in`);
+  const tracks = "in. ! video/x-h264 ! queue ! h264parse ! mux. in. ! audio/mpeg ! queue ! aacparse ! mux.";
+  await run("gst-launch-1.0", `-q filesrc location=${file}.in ! tsdemux name=in mpegtsmux name=mux ! filesink location=${file} ${tracks}`.split(" "));
 }
 
 /** Loses a packet of frame 14, repeats one of frame 22, and cuts one of frame 34 short. */
 function damage(bytes) {
   const packets = Array.from({ length: bytes.length / PACKET_BYTES }, (_, at) => bytes.subarray(at * PACKET_BYTES, (at + 1) * PACKET_BYTES));
-  const beginsFrame = (packet) => packet[1] & 0x40 && packet.includes(Buffer.from([0, 0, 1, 0xe0]));
+  const payloadOf = (packet) => packet.subarray(packet[3] & 0x20 ? 5 + packet[4] : 4);
+  const beginsFrame = (packet) => packet[1] & 0x40 && payloadOf(packet).toString("hex", 0, 4) === "000001e0";
   const frames = packets.filter(beginsFrame);
   const damaged = new Map([[frames[14], []], [frames[22], [frames[22], frames[22]]], [frames[34], [frames[34].subarray(0, 100)]]]);
   return Buffer.concat(packets.flatMap((packet) => damaged.get(packet) ?? [packet]));
@@ -58,8 +60,9 @@ async function pull({ room, later }, make, change = (bytes) => bytes) {
   await once(server.listen(0, "127.0.0.1"), "listening");
 
   const source = `http://127.0.0.1:${server.address().port}/film.m3u8`;
-  assert.equal((await ask(shared.node, "POST", "/v1/streams", { stream: room, source })).status, 201);
-  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
+  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}`, "content-type": "application/json" };
+  const created = await fetch(`${shared.node.http}/v1/streams`, { method: "POST", headers, body: JSON.stringify({ stream: room, source }) });
+  assert.equal(created.status, 201);
   later({ close: () => fetch(`${shared.node.http}/v1/streams/${room}`, { method: "DELETE", headers }) });
   await isLive(shared.node, room);
   return file;
@@ -100,7 +103,8 @@ for (const [kind, name, make] of DAMAGED) {
     const before = await Promise.all(counters.map(counted));
     const file = await pull(context, make, damage);
 
-    await assertIntact(context.room, file, 40);
+    // At most 24 frames in a row are undamaged.
+    await assertIntact(context.room, file, 30);
     await reports(context.room, /packets of the transport stream are lost/);
     for (const [at, counter] of counters.entries()) assert.ok((await counted(counter)) > before[at], counter);
   });
