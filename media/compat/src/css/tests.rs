@@ -38,6 +38,7 @@ fn session(stream: &str, state: SessionState) -> Session {
         state,
         started_at: NOW,
         resumed_at: NOW,
+        ordered_end: None,
         feed: Feed::default(),
         peak_viewers: 0,
     }
