@@ -7,14 +7,14 @@ export type Way = (typeof WAYS)[number];
 /** A stream, with what lets one watch it. */
 export interface Place {
   stream: string;
-  /** The signature of the page's own address, as it was sent; empty: there is none. */
+  /** The signature in the page's own address, with the `ticket` for a back end; empty: there is none. */
   signature: string;
   /** The way that the address asks for. */
   way: Way | undefined;
 }
 
 /** What signs an address. One of the field's guides writes the second, and addresses are made by it. */
-const SIGNED_BY = ["txSecret", "txSerect", "txTime"];
+const SIGNED_BY = ["txSecret", "txSerect", "txTime", "ticket"];
 
 /** Reads the page's address, such as `/watch/show?txSecret=..&txTime=..&way=hls`. */
 export function parsePlace(path: string, search: string): Place {
