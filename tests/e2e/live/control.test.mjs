@@ -18,6 +18,7 @@ import { isLive, probe, push } from "./kit/stream.mjs";
 import { Viewer } from "./kit/viewer.mjs";
 
 const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true" };
+const SMALL = { size: "160x120", fps: 10 };
 
 /** Answers as the client's query says. */
 function decide({ query }) {
@@ -35,7 +36,7 @@ before(async () => {
 after(() => Promise.all([shared.cluster?.close(), shared.backend?.close()]));
 
 const rtmp = (node, key) => `rtmp://127.0.0.1:${node.base + 11}/live/${key}`;
-const encoder = (node, key) => push(rtmp(node, key), { size: "160x120", fps: 10 });
+const encoder = (node, key) => push(rtmp(node, key), SMALL);
 const questions = (test) => shared.backend.calls.filter(test);
 
 async function api(node, method, path, body) {
@@ -167,6 +168,20 @@ extended("a disconnected encoder is told so and may return, and a lifetime ends 
   assert.equal((await disconnect()).status, 204);
   await assertTold(publisher, /disconnected by the back end/);
   await assertTold(later(encoder(second, `${room}?lifetime=1`)), /the time that the back end allowed/);
+});
+
+extended("an SRT encoder is asked about, and banned", shared, async ({ room, later }) => {
+  const [first, second] = shared.cluster.all;
+  const caller = (query) => later(push(`srt://127.0.0.1:${first.base + 11}?streamid=#!::r=live/key-${room},${query}`, { ...SMALL, format: "mpegts" }));
+  assert.notEqual(await within("the refusal", caller("refuse=unpaid").ended), 0);
+
+  const publisher = caller(`as=${room}`);
+  await isLive(second, room);
+  const asked = questions(({ stream }) => stream === `key-${room}`).map(({ protocol, query }) => `${protocol} ${query}`);
+  assert.deepEqual(asked, ["srt refuse=unpaid", `srt as=${room}`]);
+
+  await api(second, "PUT", `/streams/${room}/ban`);
+  assert.notEqual(await within("the ban", publisher.ended), 0);
 });
 
 extended("bans survive a restart, end by themselves, and need a back end's token", shared, async ({ room, later }) => {

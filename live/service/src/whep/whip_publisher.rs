@@ -125,7 +125,8 @@ impl WhipPublisher {
                 () = sleep_until(keyframe_at) => {
                     keyframe_at = Instant::now() + KEYFRAME_EVERY;
                     self.request_keyframe(None);
-                    true
+                    // One that sends nothing would never learn of its eviction.
+                    self.publisher.is_publishing()
                 }
             };
             if !is_wanted {
