@@ -37,6 +37,7 @@ export class Platform {
   /** How many of them have ended. */
   ended = 0;
   #child;
+  #childClosed;
   #isClosed = false;
 
   static async at(key) {
@@ -57,7 +58,7 @@ export class Platform {
       bytes.push(...chunk);
       while (bytes.length >= 3) colours.push(colourName(bytes.splice(0, 3)));
     });
-    this.#child.once("close", () => {
+    this.#childClosed = once(this.#child, "close").then(() => {
       if (colours.length > 0) this.ended += 1;
       if (!this.#isClosed) this.listen();
     });
@@ -73,9 +74,7 @@ export class Platform {
 
   async close() {
     this.#isClosed = true;
-    if (this.#child?.exitCode !== null) return;
-    const closed = once(this.#child, "close");
-    this.#child.kill("SIGKILL");
-    await closed;
+    this.#child?.kill("SIGKILL");
+    await this.#childClosed;
   }
 }
