@@ -40,7 +40,7 @@ async function ask(method, path, body, node = shared.node) {
 
 async function faultsOf(stream, node = shared.node) {
   const { lives } = await (await ask("GET", "/streams", undefined, node)).json();
-  return lives.find((live) => live.stream === stream).faults.join();
+  return lives.find((live) => live.stream === stream).faults?.join() ?? "";
 }
 
 /** The ids of a node's mixers that were started for `mode`. */
