@@ -33,6 +33,9 @@ use crate::{
 const READ_BYTES: usize = 64 * 1024;
 /// Frames are placed on such a grid: 25, 30, 50 and 60 a second all fit.
 const FPS: u8 = 60;
+/// The frame rate that is assumed until two frames have come, and the lowest that is believed.
+const FPS_USUAL: u8 = 30;
+const FPS_MIN: u8 = 15;
 /// New viewers begin with a key frame.
 const KEYFRAME_EVERY: Duration = Duration::from_secs(2);
 /// Longest side of what comes out.
@@ -48,6 +51,7 @@ pub(crate) fn run(mut from: impl Read, out: &NodeSender, shown_from: Time) -> an
     let (mut buffer, mut chunk) = (BytesMut::new(), vec![0; READ_BYTES]);
     let mut source: Option<Source> = None;
     let mut canvas: Option<Canvas> = None;
+    let mut rate = FrameRate::default();
     loop {
         let count = from.read(&mut chunk)?;
         if count == 0 {
@@ -56,8 +60,12 @@ pub(crate) fn run(mut from: impl Read, out: &NodeSender, shown_from: Time) -> an
         buffer.extend_from_slice(chunk.get(..count).unwrap_or_default());
         while let Some(unit) = worker_protocol::read::<Unit>(&mut buffer)? {
             match (unit, &mut source) {
-                (Unit::Video(config), _) => source = Some(Source::open(&config)?),
+                (Unit::Video(config), _) => {
+                    source = Some(Source::open(&config)?);
+                    rate = FrameRate::default();
+                }
                 (Unit::Frame(frame), Some(source)) if frame.kind == MediaKind::Video => {
+                    let fps = rate.on_frame(frame.dts);
                     source.take(&frame, &mut |video_frame: &RawFrame, at: Time| {
                         if at < shown_from {
                             return Ok(());
@@ -66,8 +74,9 @@ pub(crate) fn run(mut from: impl Read, out: &NodeSender, shown_from: Time) -> an
                         if let Some(outdated) = canvas.take_if(|known| !known.is_for(video_frame)) {
                             outdated.finish()?;
                         }
-                        let known =
-                            canvas.take().map_or_else(|| Canvas::open(video_frame, out), Ok)?;
+                        let known = canvas
+                            .take()
+                            .map_or_else(|| Canvas::open(video_frame, fps, out), Ok)?;
                         canvas.insert(known).paint(video_frame, at)
                     })?;
                 }
@@ -103,6 +112,23 @@ pub(crate) fn still(mut from: impl Read, mut to: impl Write) -> anyhow::Result<(
     )?;
     to.write_all(&out)?;
     Ok(to.flush()?)
+}
+
+/// Estimates the source's frame rate. The encoder divides its bitrate by it.
+#[derive(Default)]
+struct FrameRate {
+    first: Option<Time>,
+    intervals: u64,
+}
+
+impl FrameRate {
+    /// Takes the decoding time of the next frame, and returns the frames a second so far.
+    fn on_frame(&mut self, dts: Time) -> u8 {
+        let span_us = dts.since(*self.first.get_or_insert(dts));
+        let fps = (self.intervals * 1_000_000 + span_us / 2).checked_div(span_us);
+        self.intervals += 1;
+        fps.map_or(FPS_USUAL, |fps| u8::try_from(fps).unwrap_or(FPS).clamp(FPS_MIN, FPS))
+    }
 }
 
 /// Decodes, and puts frames into the order they are seen in.
@@ -237,7 +263,7 @@ struct Canvas {
 }
 
 impl Canvas {
-    fn open(frame: &RawFrame, out: &NodeSender) -> anyhow::Result<Self> {
+    fn open(frame: &RawFrame, fps: u8, out: &NodeSender) -> anyhow::Result<Self> {
         let (format, width, height) = (frame.format(), frame.width(), frame.height());
         let longest = width.max(height).max(SIDE_MAX);
         let side = |pixels: u32| {
@@ -249,7 +275,7 @@ impl Canvas {
         let spec = VideoSpec {
             width: to_width,
             height: to_height,
-            fps: FPS,
+            fps,
             bitrate: Bitrate::from_bps((pixels * BITS_EACH).max(300_000)),
             keyframe_every: KEYFRAME_EVERY,
             ..VideoSpec::default()
@@ -285,5 +311,21 @@ impl Canvas {
 
     fn finish(self) -> anyhow::Result<()> {
         self.encoder.finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FrameRate, Time};
+
+    #[test]
+    fn the_frame_rate_is_known_from_the_second_frame_on() {
+        let rates = |times_ms: [u64; 3]| {
+            let mut rate = FrameRate::default();
+            times_ms.map(|ms| rate.on_frame(Time::from_ms(ms)))
+        };
+        assert_eq!(rates([500, 540, 580]), [30, 25, 25]);
+        assert_eq!(rates([0, 17, 33]), [30, 59, 60]);
+        assert_eq!(rates([0, 1_000, 2_000]), [30, 15, 15]);
     }
 }

@@ -105,10 +105,9 @@ async function isHeardEverywhere(stream, later, start, node = shared.node) {
   await start();
   await isLive(node, stream);
 
-  await hearsTone(later(await watch(stream, node)));
   const hls = `${node.http}/live/${stream}.m3u8`;
-  await until("a playlist", async () => (await fetch(hls)).ok);
-  await assertTone(["-i", hls]);
+  const inHls = until("a playlist", async () => (await fetch(hls)).ok).then(() => assertTone(["-i", hls]));
+  await Promise.all([inHls, watch(stream, node).then(later).then(hearsTone)]);
   assert.equal(await faultsOf(stream, node), "");
 
   assert.equal((await ask("DELETE", `/streams/${stream}/recording`, undefined, node)).status, 204);
@@ -149,7 +148,7 @@ async function protocolOfPage(stream, later) {
 }
 
 scenario("B-frames are transcoded for WHEP at the source's rate, once, and not for the page /watch", shared, async ({ room, later }) => {
-  later(send(rtmp(room), { coder: B_FRAMES }));
+  later(send(rtmp(room), { coder: B_FRAMES, more: MP3 }));
   await isLive(shared.node, room);
   assert.equal(await protocolOfPage(room, later), "flv");
   assert.deepEqual(mixers("pictures"), []);
@@ -159,11 +158,11 @@ scenario("B-frames are transcoded for WHEP at the source's rate, once, and not f
   assert.equal(mixers("pictures").length, 1);
 });
 
-scenario("A-law, mu-law and MP3 by RTMP are heard in HLS, by WHEP and in the recording", shared, async ({ room, later }) => {
-  const codecs = { alaw: ALAW, mulaw: ["-c:a", "pcm_mulaw", "-ar", "8000"], mp3: MP3 };
-  const check = ([codec, more]) => isHeardEverywhere(`${room}-${codec}`, later, () => later(send(rtmp(`${room}-${codec}`), { more })));
-  await Promise.all(Object.entries(codecs).map(check));
-});
+for (const [codec, more] of Object.entries({ "A-law": ALAW, "mu-law": ["-c:a", "pcm_mulaw", "-ar", "8000"], MP3 })) {
+  (more === ALAW ? scenario : extended)(`${codec} by RTMP is heard in HLS, by WHEP and in the recording`, shared, ({ room, later }) =>
+    isHeardEverywhere(room, later, () => later(send(rtmp(room), { more }))),
+  );
+}
 
 extended("a transcoder runs only while it is watched, within the limit, and again after it was killed", shared, async ({ room, later }) => {
   await noMixers("pictures");
