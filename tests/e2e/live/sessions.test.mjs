@@ -12,7 +12,7 @@ import { Cluster } from "../../harness/cluster.mjs";
 import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PYTHON } from "../../harness/puppet.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
-import { token } from "../../harness/token.mjs";
+import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 import { endMix, goLive } from "./kit/egress.mjs";
@@ -159,7 +159,6 @@ extended("a killed encoder and a killed leader each give one end, and its viewer
 extended("a stream is published without a leader, and announced in order when there is one", {}, async ({ room, later }) => {
   const { hooks, cluster } = await startCluster(later);
   const [first, ...others] = cluster.all;
-  await until("the receiver to be registered", async () => (await ask(first, "GET", "/streams/never")).status === 404);
   for (const node of others) await node.end("SIGKILL");
 
   for (let round = 0; round < 2; round += 1) {
@@ -269,4 +268,57 @@ extended("a node that is stopped reports the minute that has begun", {}, async (
   const { minutes } = (await ask(node, "GET", `/streams/${room}/statistics`)).body;
   assert.equal(minutes.at(-1).protocols.flv.peakViewers, 1);
   assert.equal((await hears(hooks, room, "ended")).peakViewers, 1);
+});
+
+extended("a browser that sends by WHIP has a session", {}, async ({ room, later }) => {
+  const { hooks, node } = await startNode(later);
+  const page = await later(await Browser.lightChromium()).open(`${node.http}/healthz`);
+  const resource = await page.evaluate(async (url) => {
+    window.peer = new RTCPeerConnection();
+    const media = await navigator.mediaDevices.getUserMedia({ audio: true, video: { width: 320, height: 180 } });
+    for (const track of media.getTracks()) window.peer.addTransceiver(track, { direction: "sendonly" });
+    await window.peer.setLocalDescription();
+    const headers = { "content-type": "application/sdp" };
+    const answer = await fetch(url, { method: "POST", headers, body: window.peer.localDescription.sdp });
+    await window.peer.setRemoteDescription({ type: "answer", sdp: await answer.text() });
+    return new URL(answer.headers.get("location"), url).href;
+  }, `${node.http}/whip/live/${room}?user=ada`);
+
+  const started = await hears(hooks, room, "started");
+  assert.deepEqual([started.protocol, started.address, started.query], ["whip", "127.0.0.1", "user=ada"]);
+  await fetch(resource, { method: "DELETE" });
+  assert.equal((await hears(hooks, room, "ended")).reason, "stopped");
+});
+
+extended("a node that hangs loses its sessions, and starts new ones when it is back", {}, async ({ room, later }) => {
+  const { hooks, cluster } = await startCluster(later);
+  const third = cluster.nodes.get(3);
+  later(push(rtmp(third, room), SMALL));
+  const first = await hears(hooks, room, "started");
+
+  third.child.kill("SIGSTOP");
+  assert.equal((await hears(hooks, room, "ended")).reason, "node_lost");
+  third.child.kill("SIGCONT");
+  assert.notEqual((await hears(hooks, room, "started", 2)).id, first.id);
+  assert.deepEqual(names(hooks, room).slice(0, 4), ["started", "interrupted", "ended", "started"]);
+});
+
+extended("a receiver that fails on sessions gets the room's events, and the audience is the cluster's", {}, async ({ room, later }) => {
+  const { hooks, cluster } = await startCluster(later);
+  hooks.fails = ({ session }) => session !== undefined;
+  const [first, second] = cluster.all;
+  const rooms = new RoomServiceClient(first.http, KEY, SECRET);
+  await rooms.createRoom({ name: room });
+  await goLive(first, room, { stream: room, video: { width: 320, height: 180 } });
+  await until("stream_started to fail", () => hooks.failed.length > 0);
+
+  for (const node of [first, second, second]) later(await watch(node, room));
+  const headers = { authorization: `Bearer ${await joinToken(room, "ada")}` };
+  for (const node of cluster.all) {
+    const audience = async () => (await fetch(`${node.http}/v1/rooms/${room}/audience`, { headers })).json();
+    await until(`${node.http} to count the audience`, async () => (await audience()).viewers === 3);
+  }
+
+  await rooms.deleteRoom(room);
+  await until("room_finished", () => hooks.of("room_finished", room).length > 0);
 });
