@@ -9,7 +9,9 @@ import { json } from "node:stream/consumers";
 import { Balancer } from "../../harness/balancer.mjs";
 import { ok, rest } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
+import { codeBlocks, shell } from "../../harness/guide.mjs";
 import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { PYTHON } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until, within } from "../../harness/wait.mjs";
@@ -251,4 +253,22 @@ extended("Tencent's SDK reads the viewers of all nodes for each minute", shared,
   assert.deepEqual(beforehand, { Time: utc(since - (since % 60_000)), Online: 0, Flux: 0, Bandwidth: 0 });
   assert.ok(ofAllStreams.some(isWatched));
   assert.ok((await points({ StreamName: room, ServiceName: "LEB" })).every(({ Online }) => Online === 0));
+});
+
+extended("the manual's program disconnects a publisher, and its configuration gets the callbacks", shared, async ({ room, later }) => {
+  const page = "docs/streaming/tencent-live.md";
+  const [program] = codeBlocks(page, "python");
+  // Without this endpoint the SDK would call Tencent Cloud.
+  assert.match(program, /endpoint="127\.0\.0\.1:7880"/);
+
+  const backend = later(await CallbackBackend.listen());
+  const config = codeBlocks(page, "toml")[0].replace(/http:[^"]+/, `${backend.url}/streams`);
+  const node = await StoaNode.start({ env, config });
+  later({ log: node.log, close: () => node.stop() });
+  later(encoder(node, room));
+  await backend.heard("push");
+
+  const printed = await shell(`env -i ${PYTHON} - <<'END'\n${program}END`, node);
+  assert.match(printed, new RegExp(`^${room} since \\d{4}-.*Z\n$`));
+  assert.equal((await backend.heard("end")).errmsg, "disconnected");
 });

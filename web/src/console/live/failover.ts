@@ -38,7 +38,7 @@ export class Failover {
   private readonly slate = h("input", { attrs: { list: "slate-assets", placeholder: "none", autocomplete: "off" } });
   private readonly after = seconds(1, 30);
   private readonly maxDuration = seconds(1, 86_400);
-  private readonly onStop = h("select", {}, ...options([["end", "the stream ends"], ["slate", "the slate begins"]]));
+  private readonly onStop = h("select", {}, ...options([["end", "end"], ["slate", "show slate"]]));
   private readonly switchBackAfter = seconds(0, 3_600);
   /** The settings that the form was filled with. It is filled anew only when they change, so typing is not lost. */
   private filled = "";
@@ -61,7 +61,7 @@ export class Failover {
       field("Slate after (s)", this.after),
       field("Slate for at most (s)", this.maxDuration),
       field("After a clean stop", this.onStop),
-      field("Back to primary after (s)", this.switchBackAfter),
+      field("Switch back after (s)", this.switchBackAfter),
     ];
     const form = rowForm("Save", fields, () => this.change("PUT", this.entered()), say);
     const head = h("div", { class: "detail-head" }, h("h2", { text: "Backup and slate" }), this.remove);
