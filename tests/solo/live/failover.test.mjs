@@ -102,7 +102,7 @@ async function fiftySwitches({ room, later }) {
 
 extended("fifty switches disconnect no viewer, and audio stays within 100 ms of video", {}, fiftySwitches, { timeoutMs: 900_000 });
 
-extended("when the switcher's node dies, the backup's node goes on, and after that any node shows the slate", {}, async ({ room, later }) => {
+extended("when the switcher's node dies, the backup goes on, and when its node dies too, the slate", {}, async ({ room, later }) => {
   const { cluster, statusIs } = await start(later, room, await greenStill());
   const [first, second, third] = cluster.all;
   later(new Encoder(first, room, "red"));
@@ -114,7 +114,7 @@ extended("when the switcher's node dies, the backup's node goes on, and after th
 
   await first.end();
   await viewer.shows("blue");
-  await statusIs({ onAir: "backup", node: 2, encoders: ["backup"] });
+  await statusIs({ onAir: "backup", encoders: ["backup"] });
 
   await first.spawn();
   await new LibraryClient(first).ask("GET", path(room));

@@ -10,7 +10,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::id::StreamName;
-use state_machine::jobs::{JobId, JobKind as _, Jobs};
+use state_machine::jobs::{JobId, JobKind as _, Jobs, Status};
 use tokio::{
     sync::watch,
     time::{MissedTickBehavior, interval},
@@ -25,6 +25,9 @@ use super::{
 
 /// Interval for looking for streams whose switcher on another node has gone.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
+/// How long other nodes leave a stream without a switcher to the node of its encoder, which does
+/// not take it if that encoder hangs.
+const ENCODER_HEAD_START: Duration = Duration::from_secs(2);
 
 /// Follows the cluster's failovers.
 pub(super) struct Switchers {
@@ -169,6 +172,24 @@ impl Switchers {
         entry.task = Some(AbortOnDropHandle::new(tokio::spawn(switching.run())));
     }
 
+    /// Whether a stream was on air when its switcher died, and no encoder's node will go on.
+    fn is_orphan(&self, stream: &str) -> bool {
+        let state = self.log.state();
+        let Some(job) = state.jobs.get(&JobId::of::<FailoverJob>(stream)) else { return false };
+        let was_on_air = job.checkpoint::<FailoverJob>().is_some_and(|it| it.progress.is_some());
+        if !was_on_air || self.registry.is_published_anywhere(&stream.into()) {
+            return false;
+        }
+
+        let has_encoder = self.registry.has_publisher(&stream.into());
+        match job.status {
+            Status::Queued { not_before } if has_encoder => {
+                not_before + ENCODER_HEAD_START <= self.log.log_time()
+            }
+            Status::Queued { .. } | Status::Running(_) | Status::Finished { .. } => true,
+        }
+    }
+
     /// Takes up a lease, and returns what is to be reported under it. If the former holder has died
     /// with the stream on air, a switcher here takes over.
     fn adopt(&self, attempt: &Attempt<FailoverJob>) -> Option<watch::Receiver<Option<Progress>>> {
@@ -192,14 +213,7 @@ impl Worker for Switchers {
     type Kind = FailoverJob;
 
     fn can_run(&self, stream: &str, _: &String) -> bool {
-        let is_orphan = || {
-            let state = self.log.state();
-            let job = state.jobs.get(&JobId::of::<FailoverJob>(stream));
-            let report = job.and_then(|job| job.checkpoint::<FailoverJob>());
-            report.is_some_and(|report| report.progress.is_some())
-                && !self.registry.is_published_anywhere(&stream.into())
-        };
-        self.progress(stream).is_some() || is_orphan()
+        self.progress(stream).is_some() || self.is_orphan(stream)
     }
 
     async fn run(&self, attempt: Attempt<FailoverJob>) -> AttemptEnd<FailoverJob> {
