@@ -21,6 +21,8 @@ export class UdpRelay {
 
   /** How many datagrams were dropped. */
   dropped = 0;
+  /** How many handshakes callers have sent. */
+  handshakes = 0;
   /** The different key material that callers have sent after their handshakes. */
   keys = new Set();
   /** The codes with which callers were rejected. */
@@ -38,6 +40,7 @@ export class UdpRelay {
       const port = this.ports[this.#upstreams.size % this.ports.length];
       this.#upstreams.set(caller.port, { socket: socket.bind(0, "127.0.0.1"), port });
     }
+    if (datagram.readUInt32BE(0) === HANDSHAKE) this.handshakes += 1;
     if (datagram.readUInt32BE(0) === KEY_REQUEST) this.keys.add(datagram.toString("hex", 16));
 
     const { socket, port } = this.#upstreams.get(caller.port);
