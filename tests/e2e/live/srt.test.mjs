@@ -1,6 +1,7 @@
 // SRT ingest from the encoders that use libsrt: ffmpeg, GStreamer and srt-live-transmit.
 
 import { strict as assert } from "node:assert";
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -9,10 +10,10 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { StoaNode } from "../../harness/node.mjs";
+import { KEY, SECRET, STOA, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { adminToken } from "../../harness/token.mjs";
-import { until } from "../../harness/wait.mjs";
+import { grows, until } from "../../harness/wait.mjs";
 import { isLive, push, Tool } from "./kit/stream.mjs";
 import { UdpRelay } from "./kit/udp-relay.mjs";
 
@@ -168,6 +169,17 @@ scenario("an ingress's key admits an encoder, and each refusal has its own code"
   for (const secret of [PASSPHRASE, "txSecret="]) assert.ok(!node.tail(5000).includes(secret), secret);
 });
 
+extended("the URL that `stoa sign` prints publishes", shared, async ({ room, later }) => {
+  const file = await source("signed");
+  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}`, STOA_LIVE__PLAY__OPEN: "true" } });
+  later({ close: () => node.stop() });
+
+  const signEnv = { ...process.env, ...node.env, STOA_PORT_BASE: `${node.base}` };
+  const printed = execFileSync(STOA, ["sign", "--stream", room], { env: signEnv, encoding: "utf8" });
+  later(loop(file, /srt:\S+/.exec(printed)[0]));
+  await playsEveryFrame(node, room, file, 25);
+});
+
 extended("what the listener cannot do is rejected with its code", shared, async ({ room }) => {
   const { node } = shared;
   const file = await source("unsupported", { seconds: 1 });
@@ -213,23 +225,23 @@ extended("the frames that wait for their time when the encoder stops still play"
   assert.deepEqual(seen.slice(-75), file.frames.slice(-75));
 });
 
-extended("after an outage longer than the latency, no damaged frame is played", shared, async ({ room, later }) => {
+extended("after a loss that is not repaired in time, no damaged frame is played", shared, async ({ room, later }) => {
   const { node } = shared;
   const file = await source("outage");
   const relay = later(await UdpRelay.start([srtPort(node)]));
   later(loop(file, srtUrl(relay.port, streamId(room))));
   await isLive(node, room);
-  const lostBefore = await counter(node, "stoa_srt_packets_lost_total");
   const watching = frames(`${node.http}/live/${room}.flv`, 150);
 
   await until("the viewer", async () => (await counter(node, "stoa_live_viewers")) > 0);
-  relay.loss = 1;
-  await until("a second of packets to be dropped", () => relay.dropped > 40);
+  relay.loss = 0.6;
+  await grows("the count of lost packets", () => counter(node, "stoa_srt_packets_lost_total"), 3);
   relay.loss = 0;
 
   const seen = await watching;
   assert.equal(seen.filter((frame) => file.frames.includes(frame)).length, 150);
-  assert.ok((await counter(node, "stoa_srt_packets_lost_total")) > lostBefore);
+  const skips = (frame, index) => index > 0 && frame !== file.frames[(file.frames.indexOf(seen[index - 1]) + 1) % 75];
+  assert.ok(seen.some(skips), "the viewer saw the loss");
 });
 
 extended("three nodes behind one address admit one encoder for a name, and all play it", shared, async ({ room, later }) => {
