@@ -118,6 +118,8 @@ class Participant:
             track = rtc.LocalVideoTrack.create_video_track(source, feed)
             self._spawn(self._film(feed, ask.get("yuv")))
         else:
+            if "dtx" in ask:
+                options.dtx = ask["dtx"]
             feed = rtc.AudioSource(SAMPLES_PER_SECOND, 1)
             track = rtc.LocalAudioTrack.create_audio_track(source, feed)
             self._spawn(self._sing(feed, ask.get("hertz", TONE_HERTZ)))

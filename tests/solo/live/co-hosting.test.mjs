@@ -18,9 +18,10 @@ const shared = stage();
 
 const TONES = { red: 440, blue: 1000 };
 const YUV = { red: [81, 90, 240], blue: [41, 240, 110] };
-/** Of the tones that the participants of the Python SDK and FFmpeg's `sine` send. */
+/** Of the tone that a participant of the Python SDK sends. */
 const HOST_AMPLITUDE = 12_000 / 32_768;
-const ENCODER_AMPLITUDE = 1 / 8;
+/** Of FFmpeg's `sine`, whose power is divided between two channels. */
+const ENCODER_AMPLITUDE = Math.SQRT1_2 / 8;
 const QUICK = ["-analyzeduration", "200000"];
 const VIDEO = { width: 320, height: 120, fps: 15, kbps: 200, keyframeSeconds: 1 };
 
@@ -37,7 +38,7 @@ function shows(url, ...wanted) {
 /** Waits until a stream has the tones of these colours as loud as they are sent, and no other. */
 function playsOnce(url, sent, ...wanted) {
   return until(`the mix to play ${wanted} once`, async () => {
-    const heard = await amplitudes([...QUICK, "-t", "1", "-i", url], Object.values(TONES));
+    const heard = await amplitudes([...QUICK, "-t", "2", "-i", url], Object.values(TONES));
     const times = heard.map((amplitude) => amplitude / sent);
     const isRight = (colour, index) => Math.abs(times[index] - (wanted.includes(colour) ? 1 : 0)) < 0.15;
     assert.ok(Object.keys(TONES).every(isRight), `the tones are there ${times} times`);
@@ -54,7 +55,8 @@ async function startCluster(later) {
 
 async function host(later, node, room, identity, colour) {
   const participant = later(await PythonParticipant.join(node, room, identity));
-  await participant.ask("publish", { source: "microphone", hertz: TONES[colour] });
+  // Opus may take a steady tone for background noise, which DTX leaves out.
+  await participant.ask("publish", { source: "microphone", hertz: TONES[colour], dtx: false });
   await participant.ask("publish", { source: "camera", simulcast: false, yuv: YUV[colour] });
   return participant;
 }

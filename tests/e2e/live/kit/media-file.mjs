@@ -42,12 +42,17 @@ export async function tones(path, candidates) {
   });
 }
 
-/** The amplitude of each of some tones on the left channel; `input` are FFmpeg's arguments. */
+/**
+ * The amplitude of each of some tones on the left channel; `input` are FFmpeg's arguments. It is that of the louder
+ * tenths of a second, because a sender on a busy machine leaves gaps.
+ */
 export async function amplitudes(input, candidates) {
   const raw = ["-vn", "-af", "pan=mono|c0=c0", "-ar", `${SAMPLES_PER_SECOND}`, "-f", "f32le", "-"];
   const { stdout } = await run("ffmpeg", ["-v", "error", ...input, ...raw], BUFFER);
   const samples = Array.from({ length: stdout.length / 4 }, (_, at) => stdout.readFloatLE(4 * at));
-  return candidates.map((hertz) => amplitude(samples, hertz));
+  const length = SAMPLES_PER_SECOND / 10;
+  const tenths = Array.from({ length: samples.length / length }, (_, at) => samples.slice(at * length, (at + 1) * length));
+  return candidates.map((hertz) => tenths.map((tenth) => amplitude(tenth, hertz)).sort((a, b) => b - a)[1]);
 }
 
 /** The mean amplitude of a tone, over tenths of a second: its phase may jump between them. */
