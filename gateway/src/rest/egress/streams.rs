@@ -206,7 +206,12 @@ async fn statistics(
 
 /// The time that a query asks for.
 fn time_of(query: Option<&str>, now: LogTime) -> Result<Range<LogTime>, Error> {
-    let pairs = query_of(query, STATISTICS.query)?;
+    // Ignored like other unknown parameters, those of the recorded past would give the wrong time.
+    let pairs = query_of(query, &["from", "to", "start", "end"])?;
+    if let Some((name, _)) = pairs.iter().find(|(name, _)| name == "start" || name == "end") {
+        return Err(Error::field(name, "there is no such parameter beside from and to"));
+    }
+
     let moment = |field: &str| {
         let (_, text) = pairs.iter().find(|(name, _)| name == field)?;
         let ms = text.parse::<u64>();
@@ -265,6 +270,7 @@ mod tests {
             (format!("from={}", NOW_MS + 1), "after to"),
             (format!("from={}", NOW_MS / 1_000), "in seconds"),
             ("to=today".to_owned(), "milliseconds"),
+            (format!("start={NOW_MS}"), "no such parameter"),
         ] {
             let refusal = asked(&query).unwrap_err().to_string();
             assert!(refusal.contains(cause), "{query}: {refusal}");
