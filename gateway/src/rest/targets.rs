@@ -185,7 +185,7 @@ fn check(given: &pb::StreamTargetSpec, kept: Option<&Target>) -> Result<Target, 
         return kept.cloned().ok_or_else(|| "the stream has no target with this id".to_owned());
     }
 
-    let target = Target { url: given.url.clone() };
+    let target = Target { url: given.url.trim().to_owned() };
     if target.masked() == target.url {
         return Err("url lacks its stream key; keep a target by its id".to_owned());
     }

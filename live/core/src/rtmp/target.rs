@@ -19,7 +19,7 @@ pub struct Target {
     pub host: String,
     /// 1935 unless said, 443 with TLS.
     pub port: u16,
-    /// What stands before the stream.
+    /// What stands before the stream. It may have a query, which may be secret.
     pub(super) app: String,
     /// The stream with everything behind it, signatures too. Secret.
     pub(super) stream: String,
@@ -31,23 +31,40 @@ pub enum TargetError {
     /// It begins with neither `rtmp://` nor `rtmps://`.
     #[error("the address must begin with rtmp:// or rtmps://")]
     Scheme,
-    /// There is no host in it, or its port is no number.
-    #[error("the address has no host, or an invalid port")]
+    /// There is no host in it, its port is no number, or credentials stand before the host.
+    #[error("the address needs a host, a valid port or none, and no user name or password")]
     Host,
     /// There is no `/app/stream` in it.
     #[error("the address must end with /application/stream")]
     Stream,
-    /// Longer than 2 048 bytes, or with control characters.
-    #[error("the address is too long or contains control characters")]
+    /// Longer than 2 048 bytes, or with spaces or control characters.
+    #[error("the address is too long or contains spaces or control characters")]
     Text,
 }
 
 impl Target {
-    /// A server's message without the words that repeat the stream key or a value of its query.
+    /// The URL of the application, for the `connect` command. Secret.
+    pub(super) fn application_url(&self) -> String {
+        format!("{}/{}", self.server(), self.app)
+    }
+
+    fn server(&self) -> String {
+        let Self { tls, host, port, .. } = self;
+        let scheme = if *tls { "rtmps" } else { "rtmp" };
+        let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
+        match (tls, port) {
+            (false, 1_935) | (true, 443) => format!("{scheme}://{host}"),
+            _ => format!("{scheme}://{host}:{port}"),
+        }
+    }
+
+    /// A server's message without the words that repeat the stream key or a value of a query.
     #[must_use]
     pub fn redact(&self, message: &str) -> String {
         let (key, query) = self.stream.split_once('?').unwrap_or((&self.stream, ""));
-        let values = query.split('&').filter_map(|pair| pair.rsplit('=').next());
+        let app_query = self.app.split_once('?').map_or("", |(_, query)| query);
+        let pairs = query.split('&').chain(app_query.split('&'));
+        let values = pairs.filter_map(|pair| pair.rsplit('=').next());
         let secrets = iter::once(key).chain(values).filter(|text| text.len() >= SECRET_BYTES_MIN);
         let heads: Vec<&str> =
             secrets.map(|secret| secret.get(..SECRET_HEAD_BYTES).unwrap_or(secret)).collect();
@@ -87,12 +104,15 @@ impl FromStr for Target {
         if host.is_empty() {
             return Err(TargetError::Host);
         }
-        // A signature may have slashes in it, a name has none.
+        // A signature may have slashes in it, a name has none. Without a slash before it, the query
+        // is the application's, as in `live?backup=1/key`.
         let name_end = path.find('?').unwrap_or(path.len());
         let slash = path.get(..name_end).and_then(|name| name.rfind('/'));
+        let slash = slash.or_else(|| path.rfind('/'));
         let (app, stream) = slash.map(|at| path.split_at(at)).ok_or(TargetError::Stream)?;
         let stream = stream.trim_start_matches('/');
-        if app.is_empty() || stream.is_empty() || stream.starts_with('?') {
+        // The key of some platforms is nothing but a query.
+        if app.is_empty() || matches!(stream, "" | "?") {
             return Err(TargetError::Stream);
         }
         let (host, app, stream) = (host.to_owned(), app.to_owned(), stream.to_owned());
@@ -102,13 +122,9 @@ impl FromStr for Target {
 
 impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { tls, host, port, app, .. } = self;
-        let scheme = if *tls { "rtmps" } else { "rtmp" };
-        let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-        match (tls, port) {
-            (false, 1_935) | (true, 443) => write!(f, "{scheme}://{host}/{app}"),
-            _ => write!(f, "{scheme}://{host}:{port}/{app}"),
-        }
+        // What looks like an application with a query may be a key with a signature.
+        let app = if self.app.contains('?') { "***" } else { &self.app };
+        write!(f, "{}/{app}", self.server())
     }
 }
 
@@ -121,6 +137,19 @@ impl fmt::Debug for Target {
 #[cfg(test)]
 mod tests {
     use super::Target;
+
+    #[test]
+    fn a_query_may_be_the_whole_key_or_belong_to_the_application() {
+        for (path, app, stream, shown) in [
+            ("live/?name=hush&key=a/b", "live", "?name=hush&key=a/b", "rtmp://a/live"),
+            ("live?backup=1/hush", "live?backup=1", "hush", "rtmp://a/***"),
+        ] {
+            let target: Target = format!("rtmp://a/{path}").parse().unwrap();
+            assert_eq!((target.app.as_str(), target.stream.as_str()), (app, stream));
+            assert_eq!(target.application_url(), format!("rtmp://a/{app}"));
+            assert_eq!(target.to_string(), shown);
+        }
+    }
 
     #[test]
     fn a_refusal_that_repeats_the_key_is_shown_without_it() {
