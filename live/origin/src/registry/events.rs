@@ -96,6 +96,8 @@ pub enum PublisherChange {
     Lost,
     /// It has ended the stream.
     Stopped,
+    /// A switcher has ended the stream, because no encoder came while its slate was on air.
+    SlateOver,
     /// The stream was taken from it.
     Evicted(Eviction),
 }
@@ -178,6 +180,10 @@ impl PublisherLog {
     /// The publisher, if there is one, is gone.
     pub(super) fn close(&self, change: PublisherChange) {
         let mut current = self.current.lock();
+        let change = match (change, current.on_air) {
+            (PublisherChange::Stopped, Some(failover::Source::Slate)) => PublisherChange::SlateOver,
+            (change, _) => change,
+        };
         if current.reported.is_some() {
             self.send(change, current.peak_viewers);
         }
@@ -389,6 +395,18 @@ mod tests {
         registry.repeat_publishers();
         let evicted = PublisherChange::Evicted(Eviction::Banned);
         assert_eq!(changes(&mut events).await, [live(), evicted]);
+    }
+
+    #[tokio::test]
+    async fn an_end_during_a_slate_is_no_stop_of_an_encoder() {
+        let registry = StreamRegistry::new(Config::default());
+        let mut events = registry.subscribe_publishers().unwrap();
+        let switcher = registry.publish_as(&"show".into()).unwrap();
+        switcher.switched(failover::Source::Slate);
+        send_audio(&switcher);
+
+        switcher.end();
+        assert_eq!(changes(&mut events).await.pop(), Some(PublisherChange::SlateOver));
     }
 
     #[tokio::test]

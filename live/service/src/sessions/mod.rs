@@ -186,6 +186,7 @@ impl SessionReporter {
             PublisherChange::Silent => ChangeKind::Silent,
             PublisherChange::Lost => ChangeKind::Lost(EndReason::Timeout),
             PublisherChange::Stopped => ChangeKind::Ended(EndReason::Stopped),
+            PublisherChange::SlateOver => ChangeKind::Ended(EndReason::Timeout),
             PublisherChange::Evicted(eviction) => after_eviction(eviction),
         };
         (at, Change { stream, age_ms: age.as_secs() * 1_000, peak_viewers, kind })
