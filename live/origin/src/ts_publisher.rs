@@ -38,6 +38,9 @@ impl TsPublisher {
     /// The connection should be closed.
     pub fn handle_input(&mut self, bytes: &[u8]) -> Result<bool, TsPublishError> {
         self.demuxer.handle_input(bytes)?;
+        if self.monitor.check(&mut self.demuxer) {
+            self.publisher.set_fault(self.monitor.fault());
+        }
         self.publish_ready()
     }
 
@@ -46,7 +49,8 @@ impl TsPublisher {
         self.demuxer.handle_loss();
     }
 
-    /// Publishes the last frames and ends the stream.
+    /// Publishes the last frames and ends the stream. A last frame that is cut short is no fault:
+    /// libsrt discards what it has not sent when an encoder closes it.
     pub fn end(mut self) {
         if self.demuxer.finish().is_ok() {
             let _ends_anyway = self.publish_ready();
@@ -61,10 +65,6 @@ impl TsPublisher {
     }
 
     fn publish_ready(&mut self) -> Result<bool, TsPublishError> {
-        if self.monitor.check(&mut self.demuxer) {
-            self.publisher.set_fault(self.monitor.fault());
-        }
-
         let mut has_media = false;
         while let Some(demuxed) = self.demuxer.poll() {
             has_media |= demuxed.dts().is_some();
