@@ -5,6 +5,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
@@ -223,6 +224,21 @@ extended("the frames that wait for their time when the encoder stops still play"
   await isLive(node, room);
   const seen = await frames(`${node.http}/live/${room}.flv`);
   assert.deepEqual(seen.slice(-75), file.frames.slice(-75));
+});
+
+extended("an encoder that stops within a frame causes no fault", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const whole = await readFile((await source("cut", { seconds: 1 })).path);
+  const path = join(node.data, "cut-short.ts");
+  await writeFile(path, whole.subarray(0, -100));
+
+  const uri = srtUrl(srtPort(node), streamId(room).replace("#", "%23"));
+  const pipeline = ["filesrc", `location=${path}`, "blocksize=1316", "!", "identity", "sleep-time=20000"];
+  later(new Tool("gst-launch-1.0", [...pipeline, "!", "srtsink", `uri=${uri}`]));
+
+  const logged = (words) => node.log.some((line) => line.includes(words) && line.includes(`stream=${room} `));
+  await until("the stream to end", () => logged("ended=true"));
+  assert.ok(logged("codecs detected") && !logged("losing media"));
 });
 
 extended("after a loss that is not repaired in time, no damaged frame is played", shared, async ({ room, later }) => {
