@@ -180,7 +180,7 @@ impl Client {
             ("app", self.target.app.as_str().into()),
             ("type", "nonprivate".into()),
             ("flashVer", "FMLE/3.0 (compatible; stoa)".into()),
-            ("tcUrl", self.target.to_string().as_str().into()),
+            ("tcUrl", self.target.application_url().as_str().into()),
         ]);
         if self.role == Role::Play {
             // Media is forwarded, not decoded: advertise every codec.
