@@ -99,6 +99,8 @@ scenario("one request mixes two streams, and another removes every part of the m
   const inputs = Object.keys(TONES).map((colour) => ({ stream: `${room}-${colour}` }));
   for (const [colour, hertz] of Object.entries(TONES)) later(sendColour(node, `${room}-${colour}`, colour, hertz));
 
+  const misplaced = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: VIDEO });
+  assert.match(misplaced.body.detail, /output: there is no field/);
   const { status, body } = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: { video: VIDEO } });
   assert.equal(status, 200, JSON.stringify(body));
   await shows(body.output.playback.flv, "red", "blue");

@@ -1,14 +1,17 @@
 //! Endpoints of streams that are mixed from other streams: `/v1/streams/{stream}/mix`.
 
 use axum::{Json, extract::State};
-use im_core::wire::{normalise, pb};
+use im_core::wire::{
+    normalise::{self, Transport},
+    pb,
+};
 use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     egress::{Egress, EgressSpec},
-    error::ErrorCode,
+    error::{ErrorCode, NodeError},
     id::StreamName,
     ingress::{Ingress, State as IngressState},
 };
@@ -118,6 +121,13 @@ async fn read_output(
     let fields = request.fields.get("output").and_then(serde_json::Value::as_object);
     let mut fields = fields.cloned().unwrap_or_default();
     normalise::rename("BypassSpec", &mut fields);
+
+    // A setting in the wrong place would silently leave the costly defaults.
+    let ignored = normalise::normalise_fields("BypassSpec", &mut fields.clone(), Transport::Rest);
+    if let Some(key) = ignored.map_err(Error::Field)?.first() {
+        let message = format!("output: there is no field {key} in that place");
+        return Err(NodeError::new(ErrorCode::MalformedRequest, message).into());
+    }
 
     let mut spec = EgressSpec::default();
     spec::begin(&mut spec, given);
