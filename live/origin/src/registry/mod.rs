@@ -131,9 +131,12 @@ pub enum StreamError {
     /// A limit is reached.
     #[error("node has reached its stream or viewer limit")]
     Full,
-    /// The stream, or this viewer of it, is banned.
-    #[error("the stream, or this viewer of it, is banned")]
+    /// The stream is banned, and nobody may publish it.
+    #[error("the stream is banned")]
     Banned,
+    /// This viewer is banned from the stream.
+    #[error("this viewer is banned from the stream, whatever its URL")]
+    ViewerBanned,
     /// The back end refused, with this message.
     #[error("{0}")]
     Refused(String),
