@@ -52,7 +52,9 @@ impl Error {
 impl From<StreamError> for Error {
     fn from(refused: StreamError) -> Self {
         let code = match refused {
-            StreamError::Denied(_) | StreamError::Banned => ErrorCode::StreamDenied,
+            StreamError::Denied(_) | StreamError::Banned | StreamError::ViewerBanned => {
+                ErrorCode::StreamDenied
+            }
             StreamError::Busy => ErrorCode::StreamBusy,
             StreamError::NotFound => ErrorCode::StreamNotFound,
             StreamError::Ended => ErrorCode::StreamEnded,

@@ -137,7 +137,7 @@ impl StreamRegistry {
         let label = label.map(|label| ViewerId::Label(label.to_owned()));
         if [address.map(ViewerId::Address), label].iter().flatten().any(|id| banned.contains(id)) {
             metrics::counter!("stoa_live_denied_total").increment(1);
-            return Err(StreamError::Banned);
+            return Err(StreamError::ViewerBanned);
         }
         Ok(())
     }

@@ -108,6 +108,10 @@ fn terms(action: Action, fields: Map<String, Value>) -> Result<Changes, String> 
             "lifetime" => grant.lifetime = Some(lifetime(&value)?),
             "viewer" if action == Action::Play => grant.viewer = Some(label(value)?),
             "code" | "message" => {}
+            // Ignoring it would admit the client without its limit.
+            _ if name.replace('_', "").eq_ignore_ascii_case("lifetime") => {
+                return Err("lifetime is misspelt".to_owned());
+            }
             _ if says_allow => {}
             // Without `allow`, an unknown key may be another product's way to refuse.
             _ => {
@@ -165,6 +169,7 @@ mod tests {
             (r#"{"stream":"show~backup"}"#, "stream must"),
             (r#"{"lifetime":0}"#, "lifetime must"),
             (r#"{"viewer":{"id":7}}"#, "viewer must"),
+            (r#"{"allow":true,"lifeTime":60}"#, "misspelt"),
             (r#"{"allow":0}"#, "allow is"),
             (r#"{"allowed":false}"#, "allowed"),
             (r#"{"allow":false,"message":"unpaid","lifetime":0}"#, "unpaid"),

@@ -132,8 +132,8 @@ async fn only_the_viewer_with_a_banned_label_is_disconnected_and_refused() {
     assert!(ada.next().await.is_none());
     assert!(bob.next().now_or_never().is_none());
     let again = play("show", "user=ada");
-    assert_eq!(registry.watch(&again).await.unwrap_err(), StreamError::Banned);
-    assert_eq!(registry.admit_request(&again).await, Err(StreamError::Banned));
+    assert_eq!(registry.watch(&again).await.unwrap_err(), StreamError::ViewerBanned);
+    assert_eq!(registry.admit_request(&again).await, Err(StreamError::ViewerBanned));
     assert!(registry.admit_request(&play("other", "user=ada")).await.is_ok());
 }
 
