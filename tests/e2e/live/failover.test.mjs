@@ -12,10 +12,11 @@ import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
 import { Encoder, greenStill, Screen } from "./kit/switching.mjs";
 
+const env = { ...EAGER, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"`, env: EAGER };
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"`, env };
   },
 });
 
@@ -129,20 +130,43 @@ extended("a ban ends the backup and the slate too", shared, async ({ room, later
   assert.ok(!viewer.colours.includes("green"));
 });
 
-extended("a stream in HEVC gets its slate in HEVC, and no backup in H.264", shared, async ({ room, later }) => {
-  const program = newFfmpeg();
-  const coder = ["-c:v", "libx265", "-preset", "ultrafast", "-tune", "zerolatency", "-x265-params", "log-level=error"];
+for (const [codec, options] of [
+  ["HEVC", "-c:v libx265 -preset ultrafast -tune zerolatency -x265-params log-level=error"],
+  ["AV1", "-c:v libaom-av1 -usage realtime -cpu-used 8 -lag-in-frames 0"],
+  ["VP9", "-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -lag-in-frames 0"],
+]) {
+  extended(`a stream in ${codec} gets its slate in ${codec}, and no backup in H.264`, shared, async ({ room, later }) => {
+    const program = newFfmpeg();
+    await library().ask("PUT", path(room), { slate: await greenSlate() });
+    const primary = later(new Encoder(shared.node, room, "red", { program, coder: options.split(" ") }));
+    await isLive(shared.node, room);
+    const viewer = later(new Screen(flv(room), { program }));
+    await viewer.shows("red");
+
+    later(new Encoder(shared.node, `${room}?backup=1`, "blue"));
+    await statusIs(room, { faults: ["the backup encoder is not used: its codecs are not the stream's"] });
+    await primary.fail("SIGKILL");
+    await viewer.shows("green");
+    assert.deepEqual(viewer.colours, ["red", "green"]);
+  });
+}
+
+extended("a pull counts as the primary encoder", shared, async ({ room, later }) => {
+  const camera = later(new Encoder(shared.node, `${room}-camera`, "red"));
   await library().ask("PUT", path(room), { slate: await greenSlate() });
-  const primary = later(new Encoder(shared.node, room, "red", { program, coder }));
+  await isLive(shared.node, `${room}-camera`);
+  const backEnd = new LibraryClient(shared.node, await token({ roomRecord: true }, { identity: "backend" }));
+  await backEnd.ask("POST", "/v1/streams", { stream: room, source: flv(`${room}-camera`) });
   await isLive(shared.node, room);
-  const viewer = later(new Screen(flv(room), { program }));
+  const viewer = later(new Screen(flv(room)));
   await viewer.shows("red");
 
-  later(new Encoder(shared.node, `${room}?backup=1`, "blue"));
-  await statusIs(room, { faults: ["the backup encoder is not used: its codecs are not the stream's"] });
-  await primary.fail("SIGKILL");
+  await camera.fail("SIGINT");
   await viewer.shows("green");
-  assert.deepEqual(viewer.colours, ["red", "green"]);
+  camera.revive();
+  await viewer.shows("red");
+  await backEnd.ask("DELETE", `/v1/streams/${room}`);
+  await until("the viewer to be told the end", () => !viewer.isConnected);
 });
 
 extended("a slate whose asset is deleted is a fault of the stream", shared, async ({ room, later }) => {
