@@ -16,7 +16,7 @@ import { Site, readClock, recordingIs } from "../../harness/pages.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { isLive } from "../live/kit/stream.mjs";
-import { Encoder, greenStill, Screen } from "../live/kit/switching.mjs";
+import { backEnd, Encoder, greenStill, Screen } from "../live/kit/switching.mjs";
 
 /** The size of each piece of audio that the stand-in for a transcription server was sent. */
 const heard = [];
@@ -114,7 +114,7 @@ scenario("a live stream gets renditions and a watermark, and is inspected", shar
 
 scenario("a still stands in for a stream", shared, async ({ room, later }) => {
   const { id } = await library().upload(await greenStill());
-  await library().ask("PUT", `/v1/streams/${room}/failover`, { slate: { asset: id } });
+  await backEnd(shared.node).ask("PUT", `/v1/streams/${room}/failover`, { slate: { asset: id } });
   const encoder = later(new Encoder(shared.node, room, "red"));
   await isLive(shared.node, room);
   await encoder.fail("SIGKILL");

@@ -5,12 +5,11 @@ import { strict as assert } from "node:assert";
 import { EAGER, film, LibraryClient } from "../../harness/library.mjs";
 import { KEY } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
-import { Encoder, greenStill, Screen } from "./kit/switching.mjs";
+import { backEnd, Encoder, greenStill, Screen } from "./kit/switching.mjs";
 
 const env = { ...EAGER, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
 const shared = stage({
@@ -20,7 +19,7 @@ const shared = stage({
   },
 });
 
-const library = () => new LibraryClient(shared.node);
+const library = () => backEnd(shared.node);
 const path = (stream) => `/v1/streams/${stream}/failover`;
 const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 const greenSlate = async () => ({ asset: (await library().upload(await greenStill())).id });
@@ -41,9 +40,8 @@ function events(stream) {
 
 scenario("a failover that is set and deleted while the stream is live keeps its viewer through backup and slate", shared, async ({ room, later }) => {
   const { node } = shared;
-  const backEnd = new LibraryClient(node, await token({ roomRecord: true }, { identity: "backend" }));
   const primary = later(new Encoder(node, room, "red"));
-  await backEnd.ask("PUT", `/v1/streams/${room}/recording`);
+  await library().ask("PUT", `/v1/streams/${room}/recording`);
   const slate = await greenSlate();
   await isLive(node, room);
   const viewer = later(new Screen(flv(room)));
@@ -77,7 +75,7 @@ scenario("a failover that is set and deleted while the stream is live keeps its 
   const switches = events(room).filter(({ event }) => event === "stream_switched");
   assert.deepEqual(switches.map(({ session }) => session.input).slice(-3), ["backup", "slate", "primary"]);
 
-  await backEnd.ask("DELETE", `/v1/streams/${room}/recording`);
+  await library().ask("DELETE", `/v1/streams/${room}/recording`);
   const { recordings } = (await ask(node, "GET", `/v1/recordings?prefix=${room}`)).body;
   assert.equal(recordings.length, 1, "the slate has not split the recording");
 });
@@ -100,6 +98,7 @@ scenario("a failover that cannot work is refused with field and cause", shared, 
 
   assert.equal((await ask(shared.node, "PUT", path(room), {}, { roomRecord: true, room })).status, 403);
   assert.equal((await ask(shared.node, "PUT", path(room), { slate: { asset: sound.id } })).status, 403, "a slate needs the library");
+  assert.equal((await new LibraryClient(shared.node).send("PUT", path(room), {})).status, 403, "the library alone is not enough");
   assert.equal((await ask(shared.node, "DELETE", path(room))).status, 404);
   assert.equal((await ask(shared.node, "PUT", path(room), {})).status, 200);
 });
@@ -155,8 +154,7 @@ extended("a pull counts as the primary encoder", shared, async ({ room, later })
   const camera = later(new Encoder(shared.node, `${room}-camera`, "red"));
   await library().ask("PUT", path(room), { slate: await greenSlate() });
   await isLive(shared.node, `${room}-camera`);
-  const backEnd = new LibraryClient(shared.node, await token({ roomRecord: true }, { identity: "backend" }));
-  await backEnd.ask("POST", "/v1/streams", { stream: room, source: flv(`${room}-camera`) });
+  await library().ask("POST", "/v1/streams", { stream: room, source: flv(`${room}-camera`) });
   await isLive(shared.node, room);
   const viewer = later(new Screen(flv(room)));
   await viewer.shows("red");
@@ -165,7 +163,7 @@ extended("a pull counts as the primary encoder", shared, async ({ room, later })
   await viewer.shows("green");
   camera.revive();
   await viewer.shows("red");
-  await backEnd.ask("DELETE", `/v1/streams/${room}`);
+  await library().ask("DELETE", `/v1/streams/${room}`);
   await until("the viewer to be told the end", () => !viewer.isConnected);
 });
 

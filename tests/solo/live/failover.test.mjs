@@ -4,12 +4,12 @@ import { strict as assert } from "node:assert";
 
 import { ask, Platform } from "../../e2e/live/kit/platform.mjs";
 import { isLive, probe } from "../../e2e/live/kit/stream.mjs";
-import { beepsAfterFlashes, capture, Encoder, greenStill, greenVideo, pageShows, playByHlsJs, Screen } from "../../e2e/live/kit/switching.mjs";
+import { backEnd, beepsAfterFlashes, capture, Encoder, greenStill, greenVideo, pageShows, playByHlsJs, Screen } from "../../e2e/live/kit/switching.mjs";
 import { Viewer } from "../../e2e/live/kit/viewer.mjs";
 import { Balancer } from "../../harness/balancer.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, LibraryClient } from "../../harness/library.mjs";
+import { EAGER } from "../../harness/library.mjs";
 import { extended } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
@@ -23,11 +23,11 @@ const path = (stream) => `/v1/streams/${stream}/failover`;
 async function start(later, stream, file, settings = {}) {
   const cluster = later(await Cluster.start(3, () => ({ env })));
   const balancer = later(await Balancer.start(cluster.all, { silenceMs: 20_000 }));
-  const library = new LibraryClient(balancer);
-  const asset = await new LibraryClient(cluster.all[0]).upload(file);
+  const library = backEnd(balancer);
+  const asset = await backEnd(cluster.all[0]).upload(file);
   await library.ask("PUT", path(stream), { slate: { asset: asset.id }, ...settings });
   // A read waits until its node knows what was acknowledged.
-  for (const node of cluster.all) await new LibraryClient(node).ask("GET", path(stream));
+  for (const node of cluster.all) await backEnd(node).ask("GET", path(stream));
 
   const statusIs = (expected) =>
     until(`the status to be ${JSON.stringify(expected)}`, async () => {
@@ -117,7 +117,7 @@ extended("when the switcher's node dies, the backup goes on, and when its node d
   await statusIs({ onAir: "backup", encoders: ["backup"] });
 
   await first.spawn();
-  await new LibraryClient(first).ask("GET", path(room));
+  await backEnd(first).ask("GET", path(room));
   await second.end();
   await viewer.shows("green");
   later(new Encoder(third, room, "red"));
@@ -142,6 +142,22 @@ extended("the stream ends without its slate when its last encoder stops cleanly 
   await backup.fail("SIGINT");
   await until("the viewer to be told the end", () => !viewer.isConnected);
   assert.deepEqual(viewer.colours, ["red", "blue"]);
+});
+
+extended("deleting a failover gives the primary its name back from a switcher on another node", {}, async ({ room, later }) => {
+  const { cluster, balancer, statusIs } = await start(later, room, await greenStill(), { switchBackAfter: 0 });
+  const [first, second, third] = cluster.all;
+  const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
+  await isLive(third, room);
+  const primary = later(new Encoder(first, room, "red"));
+  const viewers = [second, third].map((node) => later(new Screen(`${node.http}/live/${room}.flv`)));
+  await statusIs({ onAir: "primary", node: 2 });
+
+  await backEnd(balancer).ask("DELETE", path(room));
+  await until("the origin to be the primary's node", async () => (await ask(third, "GET", "/v1/streams")).body.lives[0].node === 1);
+  for (const viewer of viewers) await viewer.shows("red", 75);
+  await until("the backup to be disconnected", () => !backup.isRunning);
+  assert.ok(primary.isRunning);
 });
 
 extended("a node without a leader keeps switching", {}, async ({ room, later }) => {

@@ -6,6 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::media::{AudioCodec, AudioConfig, Unit, VideoCodec, VideoConfig};
 
+/// The end of an AudioSpecificConfig that says what its absence says too: there is no SBR (ISO/IEC
+/// 14496-3 1.6.2.1). FFmpeg writes it into FLV, and ADTS has no room for it.
+const NO_SBR: [u8; 3] = [0x56, 0xE5, 0x00];
+
 /// What a slate must share with the stream that it stands in for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Format {
@@ -67,6 +71,21 @@ impl Configs {
             channels: config.channels,
         });
         Format { video, audio }
+    }
+
+    /// Takes the audio configuration of `other` if it means the same, so that outputs see no
+    /// change.
+    pub(super) fn align_audio(&mut self, other: &Self) {
+        let meaning = |config: &AudioConfig| {
+            let record = match config.record.split_first_chunk::<2>() {
+                Some((_, rest)) if rest == NO_SBR => config.record.slice(..2),
+                Some(_) | None => config.record.clone(),
+            };
+            AudioConfig { record, ..config.clone() }
+        };
+        if self.audio.as_deref().map(meaning) == other.audio.as_deref().map(meaning) {
+            self.audio.clone_from(&other.audio);
+        }
     }
 
     pub(super) fn units(&self) -> impl Iterator<Item = Unit> + use<> {

@@ -64,7 +64,8 @@ pub struct Switcher {
     timeline: Timeline,
     /// The configurations that the output has.
     sent: Configs,
-    /// That of the latest encoder on air.
+    /// Those of the latest encoder on air, and its format.
+    encoded: Configs,
     format: Option<Format>,
     out: VecDeque<Output>,
 }
@@ -93,6 +94,7 @@ impl Switcher {
             air: Air::Off,
             timeline: Timeline::default(),
             sent: Configs::default(),
+            encoded: Configs::default(),
             format: None,
             out: VecDeque::new(),
         }
@@ -190,9 +192,8 @@ impl Switcher {
         let Some(input) = Input::ALL.into_iter().filter(is_ready).find(is_better) else { return };
         let Some(start) = self.feed_mut(input).take_start() else { return };
 
-        let configs = self.feed(input).configs.clone();
+        let configs = self.adopt_configs(input);
         let offset = self.timeline.offset(&start.key_frame, start.arrived_at);
-        self.format = Some(configs.format());
         self.begin(Source::Input(input), configs, offset);
         self.air = Air::Input(input, offset);
         for frame in [start.key_frame].into_iter().chain(start.rest) {
@@ -299,10 +300,19 @@ impl Switcher {
     /// Passes on how the encoder that is on air codes its tracks, if that has changed.
     fn send_changed_configs(&mut self, input: Input) {
         if self.feed(input).configs != self.sent {
-            self.sent = self.feed(input).configs.clone();
-            self.format = Some(self.sent.format());
+            self.sent = self.adopt_configs(input);
             self.out.extend(self.sent.units().map(Output::Unit));
         }
+    }
+
+    /// Makes the configurations of an input those of the stream, and returns them.
+    fn adopt_configs(&mut self, input: Input) -> Configs {
+        let mut configs = self.feed(input).configs.clone();
+        configs.align_audio(&self.encoded);
+        self.feed_mut(input).configs = configs.clone();
+        self.encoded = configs.clone();
+        self.format = Some(configs.format());
+        configs
     }
 
     fn send_frame(&mut self, now: Instant, offset: Offset, frame: Frame) {

@@ -30,6 +30,7 @@ struct Settings {
     delay_ms: u64,
     /// How much earlier audio is sent than the video of the same moment; `None`: there is none.
     audio_lead_ms: Option<u64>,
+    audio_record: &'static [u8],
     clock_ms: u64,
 }
 
@@ -40,6 +41,7 @@ const USUAL: Settings = Settings {
     key_frame_ms: 2_000,
     delay_ms: 0,
     audio_lead_ms: Some(0),
+    audio_record: &[0x11, 0x90],
     clock_ms: 0,
 };
 
@@ -49,7 +51,7 @@ impl Settings {
         let video = VideoConfig { codec, record: Bytes::new(), width, height: 120 };
         let audio = AudioConfig {
             codec: AudioCodec::Aac,
-            record: Bytes::new(),
+            record: Bytes::from_static(self.audio_record),
             rate_hz: 48_000,
             channels: 2,
         };
@@ -206,6 +208,22 @@ fn the_backup_replaces_a_primary_that_sends_only_audio_any_more() {
     studio.encoders[0].as_mut().unwrap().settings.frame_ms = u64::MAX;
     studio.run(30_000);
     assert_eq!(studio.switches(), [(0, PRIMARY), (10_500, BACKUP)]);
+}
+
+#[test]
+fn an_audio_configuration_that_means_the_same_is_no_change() {
+    let mut studio = both_running(POLICY);
+    let audio_record = &[0x11, 0x90, 0x56, 0xE5, 0x00];
+    studio.connect(Input::Backup, Settings { audio_record, ..USUAL });
+    studio.hang(Input::Primary, true);
+    studio.run(3_000);
+
+    assert_eq!(studio.switches(), [(0, PRIMARY), (5_980, BACKUP)]);
+    for (_, output) in &studio.outputs {
+        if let Output::Unit(Unit::Audio(config)) = output {
+            assert_eq!(config.record, USUAL.audio_record);
+        }
+    }
 }
 
 #[test]

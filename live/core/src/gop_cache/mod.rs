@@ -326,9 +326,13 @@ impl GopCache {
     /// Whether another publisher may take over: the current one is gone, silent or yielding.
     #[must_use]
     pub fn is_free(&self, now: Instant) -> bool {
-        self.life != PublishState::Live
-            || self.is_yielding
-            || now.since(self.heard_at) >= SILENT_FOR_MAX
+        self.is_yielding || self.is_silent(now)
+    }
+
+    /// Whether the publisher is gone, or has sent nothing for [`SILENT_FOR_MAX`].
+    #[must_use]
+    pub fn is_silent(&self, now: Instant) -> bool {
+        self.life != PublishState::Live || now.since(self.heard_at) >= SILENT_FOR_MAX
     }
 
     /// Says whether the current publisher only stands in until another comes.

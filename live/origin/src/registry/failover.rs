@@ -17,9 +17,13 @@ use live_core::{
     media::Unit,
 };
 use parking_lot::{Mutex, RwLock};
-use proto::{id::StreamName, media::MediaKind};
+use proto::{id::StreamName, media::MediaKind, time::Instant};
 
 use super::{Eviction, Publisher, StreamError, StreamRegistry, stream::Stream};
+
+/// How long the switcher of another node gets to learn that its failover was deleted. Until then it
+/// would win against the encoder that takes its name back.
+const YIELDS_WITHIN: Duration = Duration::from_secs(1);
 
 /// The streams that have a failover.
 #[derive(Default)]
@@ -28,6 +32,7 @@ pub(super) struct Failovers {
     streams: RwLock<BTreeMap<StreamName, bool>>,
     /// Counts their changes, so that a frame costs no look-up.
     version: AtomicU64,
+    changed_at: Mutex<Instant>,
 }
 
 /// Where the units of an encoder go.
@@ -49,6 +54,7 @@ impl StreamRegistry {
         let mut known = failovers.streams.write();
         if *known != streams {
             *known = streams;
+            *failovers.changed_at.lock() = self.shared.clock.now();
             failovers.version.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -155,13 +161,19 @@ impl Route {
             hold.release(Eviction::Disconnected);
             return true;
         }
+        let changed_at = *registry.shared.failovers.changed_at.lock();
+        let is_recent = registry.shared.clock.now().since(changed_at) < YIELDS_WITHIN;
+        if from.is_some() && is_recent && registry.announced_by(&destination).is_some() {
+            return false;
+        }
         let Ok(mut next) = registry.publish_as(&destination) else {
-            // Nobody reads an input any more, but on the name itself it is still watched.
-            if from.is_some() {
+            // It tries again at its next key frame, for as long as it reaches viewers.
+            let is_stranded = from.is_some() && !hold.is_followed();
+            if is_stranded {
                 let is_banned = registry.check_ban(&destination).is_err();
                 hold.release(if is_banned { Eviction::Banned } else { Eviction::Replaced });
             }
-            return from.is_some();
+            return is_stranded;
         };
 
         next.ends_at = own.ends_at;
@@ -301,7 +313,9 @@ mod tests {
             assert_eq!(registry.unswitched(), std::slice::from_ref(&show));
 
             let switcher = registry.publish_as(&show).unwrap();
+            let _reader = registry.follow_for_viewers(&primary).unwrap();
             registry.set_failovers(BTreeMap::new());
+            assert!(publisher.push(frame(true)), "before the switcher has noticed");
             switcher.set_yielding(true);
             assert!(publisher.push(frame(true)));
             assert!(!switcher.is_publishing());

@@ -32,11 +32,8 @@ pub(super) fn endpoints() -> Endpoints<Failovers> {
         .with_schemas(schemas!(FailoverSettings, Failover))
 }
 
-/// Admits back ends: a token with `roomRecord` and no room, or the library's administrator.
+/// Admits back ends: a token with `roomRecord` and no room.
 fn authorize(failovers: &Failovers, request: &LibraryRequest) -> Result<(), Error> {
-    if request.caller.require(Right::Admin).is_ok() {
-        return Ok(());
-    }
     platform_http::rest::admit(&failovers.context.api, &request.parts)?.require_record_all()
 }
 

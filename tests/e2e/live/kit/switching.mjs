@@ -5,8 +5,10 @@ import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 
-import { ffmpeg, run, scratch } from "../../../harness/library.mjs";
-import { ROOT } from "../../../harness/node.mjs";
+import jwt from "jsonwebtoken";
+
+import { ffmpeg, LibraryClient, run, scratch } from "../../../harness/library.mjs";
+import { KEY, ROOT, SECRET } from "../../../harness/node.mjs";
 import { until } from "../../../harness/wait.mjs";
 import { Tool } from "./stream.mjs";
 
@@ -14,6 +16,9 @@ const RGB = { red: "0xFF0000", green: "0x00FF00", blue: "0x0000FF" };
 /** Each 0.6 s begin with a key frame, and have a flash and a beep in their middle. */
 const IS_FLASH = "between(mod(t,0.6),0.19,0.31)";
 const H264 = ["-c:v", "libx264", "-preset", "ultrafast", "-tune", "zerolatency"];
+
+/** A back end that manages streams and the library. */
+export const backEnd = (node) => new LibraryClient(node, jwt.sign({ library: "write", video: { roomRecord: true } }, SECRET, { issuer: KEY, expiresIn: "2h" }));
 
 function content(colour, { size = "160x120", hertz = 48_000, coder = H264, pace = [] } = {}) {
   const video = `color=${RGB[colour]}:s=${size}:r=25,drawbox=x=iw/2:c=white:t=fill:enable='${IS_FLASH}'`;
