@@ -200,7 +200,7 @@ impl PublisherLog {
             return;
         }
 
-        let change = if cache.is_free(now) {
+        let change = if cache.is_silent(now) {
             PublisherChange::Silent
         } else {
             PublisherChange::Live(current.status(cache))
