@@ -9,6 +9,7 @@ from livekit import rtc
 from wait import ticks
 
 WIDTH, HEIGHT = 640, 360
+COLOUR_SIZE = 160, 120
 FRAMES_PER_SECOND = 15
 SAMPLES_PER_SECOND = 48_000
 TONE_HERTZ = 440
@@ -114,9 +115,10 @@ class Participant:
         if source == "camera":
             options.video_codec = rtc.VideoCodec.Value(ask.get("codec", "VP8"))
             options.simulcast = ask.get("simulcast", True)
-            feed = rtc.VideoSource(WIDTH, HEIGHT)
+            yuv = ask.get("yuv")
+            feed = rtc.VideoSource(*COLOUR_SIZE) if yuv else rtc.VideoSource(WIDTH, HEIGHT)
             track = rtc.LocalVideoTrack.create_video_track(source, feed)
-            self._spawn(self._film(feed, ask.get("yuv")))
+            self._spawn(self._show_colour(feed, yuv) if yuv else self._film(feed))
         else:
             if "dtx" in ask:
                 options.dtx = ask["dtx"]
@@ -127,15 +129,20 @@ class Participant:
         self.published[source] = track
         return {"sid": publication.sid}
 
-    async def _film(self, feed, yuv):
+    async def _film(self, feed):
         luma, chroma = WIDTH * HEIGHT, WIDTH * HEIGHT // 2
         async for count in ticks(FRAMES_PER_SECOND):
             shade = 32 + (count * 3) % 192
             frame = bytes([shade]) * (luma // 2) + bytes([255 - shade]) * (luma // 2) + bytes([128]) * chroma
-            if yuv:
-                y, u, v = (bytes([value]) for value in yuv)
-                frame = y * luma + u * (chroma // 2) + v * (chroma // 2)
             feed.capture_frame(rtc.VideoFrame(WIDTH, HEIGHT, rtc.VideoBufferType.I420, frame))
+
+    async def _show_colour(self, feed, yuv):
+        width, height = COLOUR_SIZE
+        y, u, v = (bytes([value]) for value in yuv)
+        pixels = width * height
+        frame = y * pixels + u * (pixels // 4) + v * (pixels // 4)
+        async for _ in ticks(FRAMES_PER_SECOND):
+            feed.capture_frame(rtc.VideoFrame(width, height, rtc.VideoBufferType.I420, frame))
 
     async def _sing(self, feed, hertz):
         length = SAMPLES_PER_SECOND // 100
