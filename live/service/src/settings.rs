@@ -31,6 +31,8 @@ pub struct Settings {
     pub pull_private_networks: bool,
     /// Whether egresses push to them.
     pub egress_private_networks: bool,
+    /// Whether streams and egresses are pushed to their targets at all.
+    pub push_to_targets: bool,
     /// The program that mixes and decodes; empty: `stoa-mixer` beside this program.
     pub worker: PathBuf,
     /// The folder of egress images.

@@ -46,6 +46,7 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         whep_transcoders: live.whep_transcoders,
         pull_private_networks: live.pull_private_networks || config.dev,
         egress_private_networks: config.egress.private_networks || config.dev,
+        push_to_targets: config.egress.push_to_targets,
         worker: config.egress.worker.clone(),
         images: config.images(),
         public_url: config.cluster.http.clone(),

@@ -98,6 +98,17 @@ extended("a target on the node's own machine is refused outside development", {}
   assert.match(body.detail, /targets\[0\].*egress\.private_networks/);
 });
 
+scenario("a node that may not push says so, and sends nothing to a target", {}, async ({ room, later }) => {
+  const node = await startNode(later, { config: "egress.push_to_targets = false" });
+  const platform = later(await Platform.start(STREAM_KEY));
+  await ask(node, "PUT", path(room), { targets: [{ url: platform.url }] });
+  later(sendColour(node, room, "red"));
+
+  const answer = await inStates(node, room, "failed");
+  assert.match(JSON.stringify(answer), /egress\.push_to_targets/);
+  assert.deepEqual(platform.broadcasts, []);
+});
+
 extended("a stream is forwarded by RTMPS only to a server with a trusted certificate", {}, async ({ room, later }) => {
   const folder = await mkdtemp(join(tmpdir(), "stoa-forwarding-"));
   later({ close: () => rm(folder, { recursive: true }) });

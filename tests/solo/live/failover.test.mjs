@@ -125,6 +125,21 @@ extended("when the switcher's node dies, the backup goes on, and when its node d
   assert.deepEqual(viewer.colours, ["red", "blue", "green", "red"]);
 });
 
+extended("after a stop of all nodes no slate goes on air, and the next encoder is switched", {}, async ({ room, later }) => {
+  const { cluster, statusIs } = await start(later, room, await greenStill());
+  const [first] = cluster.all;
+  later(new Encoder(first, room, "red"));
+  await statusIs({ onAir: "primary" });
+
+  await Promise.all(cluster.all.map((node) => node.end()));
+  await Promise.all(cluster.all.map((node) => node.spawn()));
+  await until("the failover to be off", async () => !(await backEnd(first).ask("GET", path(room))).status.onAir);
+  await until("the session to end", async () => (await ask(first, "GET", `/v1/streams/${room}`)).body.state === "ended");
+
+  later(new Encoder(first, room, "red"));
+  await statusIs({ onAir: "primary" });
+});
+
 extended("the stream ends without its slate when its last encoder stops cleanly at another node than the switcher's", {}, async ({ room, later }) => {
   const { cluster, statusIs } = await start(later, room, await greenStill());
   const [first, second, third] = cluster.all;

@@ -30,10 +30,11 @@ impl Input {
     /// Both, in order of preference.
     pub const ALL: [Self; 2] = [Self::Primary, Self::Backup];
 
-    /// The input that a publisher's query asks for: the backup with `backup=1`.
+    /// The input that a publisher's query asks for: the backup with `backup=1` or `backup=true`.
     #[must_use]
     pub fn of_query(query: &str) -> Self {
-        if query.split('&').any(|pair| pair == "backup=1") { Self::Backup } else { Self::Primary }
+        let is_backup = query.split('&').any(|pair| matches!(pair, "backup=1" | "backup=true"));
+        if is_backup { Self::Backup } else { Self::Primary }
     }
 
     /// Splits an input's hidden name into the stream's name and the input. `None`: it is the name
@@ -98,6 +99,7 @@ mod tests {
     #[test]
     fn only_the_whole_parameter_selects_the_backup() {
         assert_eq!(Input::of_query("txTime=1&backup=1"), Input::Backup);
+        assert_eq!(Input::of_query("backup=true"), Input::Backup);
         assert_eq!(Input::of_query("nobackup=1&backup=10"), Input::Primary);
     }
 }

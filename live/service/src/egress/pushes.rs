@@ -15,6 +15,8 @@ use tokio::sync::Notify;
 pub(crate) struct TargetGuard {
     /// Whether targets may be on this machine or in private networks.
     pub(crate) allows_private: Reloadable<bool>,
+    /// Whether no push may leave this node, as in the trial of a restore.
+    pub(crate) is_closed: bool,
 }
 
 impl TargetGuard {
@@ -43,6 +45,10 @@ impl PushGuard for TargetGuard {
     ) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
         let allows_private = *self.allows_private.get();
         Box::pin(async move {
+            if self.is_closed {
+                let message = "egress.push_to_targets is false on this node";
+                return Err(io::Error::new(io::ErrorKind::PermissionDenied, message));
+            }
             platform_outbound::resolve(host, port, |_| allows_private).await.map_err(|error| {
                 match error {
                     ResolveError::Private(_) => {

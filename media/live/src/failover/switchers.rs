@@ -28,6 +28,8 @@ const CHECK_EVERY: Duration = Duration::from_millis(100);
 /// How long other nodes leave a stream without a switcher to the node of its encoder, which does
 /// not take it if that encoder hangs.
 const ENCODER_HEAD_START: Duration = Duration::from_secs(2);
+/// How long a node that never saw a stream leaves it to those that did.
+const WITNESS_HEAD_START: Duration = Duration::from_secs(10);
 
 /// Follows the cluster's failovers.
 pub(super) struct Switchers {
@@ -47,6 +49,9 @@ struct Entry {
     task: Option<AbortOnDropHandle<()>>,
     /// The epoch of the latest report of this process.
     reported_epoch: Option<u64>,
+    /// Whether this process has seen the stream on air. After a restore, or a stop of all nodes,
+    /// none has, and the stream has no viewers for whom a slate should go on air.
+    is_witness: bool,
 }
 
 impl Switchers {
@@ -147,6 +152,10 @@ impl Switchers {
         if entries.is_empty() {
             return;
         }
+        for (stream, entry) in entries.iter_mut().filter(|(_, entry)| !entry.is_witness) {
+            entry.is_witness = self.registry.is_published_anywhere(stream);
+        }
+
         for stream in self.registry.unswitched() {
             if let Some(entry) = entries.get_mut(&stream).filter(|entry| !entry.is_running()) {
                 self.spawn(stream, entry, None);
@@ -182,7 +191,11 @@ impl Switchers {
         }
 
         let has_encoder = self.registry.has_publisher(&stream.into());
+        let is_witness = self.entries.lock().get(stream).is_some_and(|entry| entry.is_witness);
         match job.status {
+            Status::Queued { not_before } if !is_witness => {
+                not_before + WITNESS_HEAD_START <= self.log.log_time()
+            }
             Status::Queued { not_before } if has_encoder => {
                 not_before + ENCODER_HEAD_START <= self.log.log_time()
             }
@@ -200,7 +213,7 @@ impl Switchers {
         // This process knows better than its own report, which it could not renew without a leader.
         let foreign =
             attempt.checkpoint.as_ref().filter(|it| Some(it.epoch) != entry.reported_epoch);
-        let orphan = foreign.and_then(|report| report.progress.as_ref());
+        let orphan = foreign.and_then(|it| it.progress.as_ref()).filter(|_| entry.is_witness);
         if let Some(progress) = orphan.filter(|_| !self.registry.is_published_anywhere(&stream)) {
             self.spawn(stream, entry, Some(progress.format));
         }
@@ -231,6 +244,7 @@ impl Entry {
             progress: watch::Sender::new(None),
             task: None,
             reported_epoch: None,
+            is_witness: false,
         }
     }
 
