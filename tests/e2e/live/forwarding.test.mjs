@@ -100,7 +100,7 @@ extended("a target on the node's own machine is refused outside development", {}
 
 scenario("a node that may not push says so, and sends nothing to a target", {}, async ({ room, later }) => {
   const node = await startNode(later, { config: "egress.push_to_targets = false" });
-  const platform = later(await Platform.start(STREAM_KEY));
+  const platform = later((await Platform.at(STREAM_KEY)).listen());
   await ask(node, "PUT", path(room), { targets: [{ url: platform.url }] });
   later(sendColour(node, room, "red"));
 
