@@ -31,6 +31,7 @@ use figment::{
     providers::{Format, Serialized, Toml},
     value::{Dict, Value},
 };
+use live_core::srt::PASSPHRASE_BYTES;
 
 use self::aliases::CurrentKeys;
 pub(crate) use self::{
@@ -210,7 +211,10 @@ impl Config {
         if self.live.rtmps_port.is_some_and(|port| port != 0) && !self.tls.is_enabled() {
             bail!("live.rtmps_port needs a certificate: set tls.domains or tls.certificate");
         }
-        crate::live::srt::check(self)?;
+        let passphrase = &self.live.srt_passphrase.0;
+        if !passphrase.is_empty() && !PASSPHRASE_BYTES.contains(&passphrase.len()) {
+            bail!("live.srt_passphrase must have 10 to 79 bytes, or be empty");
+        }
         self.cluster.check()?;
         self.path_prefix()?;
         for mime in &self.rtc.codecs {

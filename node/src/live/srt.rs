@@ -2,8 +2,7 @@
 
 use std::net::SocketAddr;
 
-use anyhow::{Context as _, anyhow, ensure};
-use live_core::srt::PASSPHRASE_BYTES;
+use anyhow::{Context as _, anyhow};
 use live_origin::srt::{self, SrtServer};
 use live_service::LiveService;
 
@@ -22,16 +21,6 @@ pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
     };
 
     (port != 0).then_some(SocketAddr::new(config.bind, port))
-}
-
-/// Refuses a passphrase that no encoder could use.
-pub(crate) fn check(config: &Config) -> anyhow::Result<()> {
-    let bytes = config.live.srt_passphrase.0.len();
-    ensure!(
-        bytes == 0 || PASSPHRASE_BYTES.contains(&bytes),
-        "live.srt_passphrase must have 10 to 79 bytes, or be empty"
-    );
-    Ok(())
 }
 
 /// Opens the listener, if SRT is on. The node's other UDP ports must be bound already.

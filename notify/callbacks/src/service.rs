@@ -8,6 +8,8 @@ use im_server::{
     ServiceContext,
     review::{Kind, Reviewer, Subject},
 };
+use live_core::url_signing::{AccessRequest, Action};
+use live_origin::registry::{BackEnd, Verdict};
 use proto::{
     error::NodeError,
     im::{DeviceId, UserId},
@@ -73,6 +75,16 @@ impl Reviewer for Service {
             device: device.clone(),
             is_online,
         });
+    }
+}
+
+impl BackEnd for Service {
+    fn reviews(&self, action: Action) -> bool {
+        self.before.reviews_clients(action)
+    }
+
+    fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict> {
+        Box::pin(self.before.review_client(request))
     }
 }
 

@@ -233,7 +233,7 @@ metrics! {
         Counter stoa_live_publisher_events_lost_total()
             "Changes of publishers beyond 16384 waiting for the log."
         Counter stoa_live_audiences_unannounced_total()
-            "Watched streams beyond the 6500 whose viewers other nodes learn of, each second."
+            "Watched streams that other nodes did not learn of, each second."
         Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
         Counter stoa_live_switches_total(source) "Sources put on air: primary, backup or slate."
         Counter stoa_live_slate_failures_total() "Slates that could not be made."

@@ -44,6 +44,9 @@ pub trait Domain: 'static {
     /// runs for every message: it must cost nothing where the domain has nothing to do.
     fn follow_chat(_tx: &mut Transaction<'_>, _change: &ChatChange<'_>) {}
 
+    /// Reacts to a change of an egress, within the transaction that made it.
+    fn follow_egress(_tx: &mut Transaction<'_>, _egress: &proto::egress::Egress) {}
+
     /// The commands that the leader is to submit now: expiries and assignments. They may be applied
     /// late or twice.
     fn due(_tick: &Tick<'_>) -> Vec<Self::Command> {

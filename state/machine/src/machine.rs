@@ -103,6 +103,7 @@ pub(crate) struct Registration {
     apply: fn(&mut Transaction<'_>, &[u8]) -> Result<AnyResult, Unreadable>,
     pub(crate) follow: fn(&mut Transaction<'_>, &[room::Event]),
     pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
+    pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
     due: fn(&Tick<'_>) -> Vec<Vec<u8>>,
 }
 
@@ -113,6 +114,7 @@ impl Registration {
             apply: |tx, bytes| Ok(Box::new(D::apply(tx, domain::decode::<D>(bytes)?))),
             follow: D::follow,
             follow_chat: D::follow_chat,
+            follow_egress: D::follow_egress,
             due: |tick| {
                 let due = D::due(tick).into_iter().filter(|due| D::level(due) <= tick.level);
                 due.filter_map(|due| domain::encode::<D>(&due).ok()).collect()

@@ -2,37 +2,27 @@
 
 use std::{sync::Arc, time::Duration};
 
-use futures_util::future::BoxFuture;
 use im_server::review::Kind;
 use live_core::url_signing::{AccessRequest, Action, is_name};
-use live_origin::registry::{BackEnd, Grant, Verdict};
+use live_origin::registry::{Grant, Verdict};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value, json};
 use state_machine::stream_bans::LABEL_BYTES_MAX;
 
 use super::{Answer, Before, Changes};
-use crate::{
-    client::{Failure, Request, fields_of, fresh_id},
-    service::Service,
-};
+use crate::client::{Failure, Request, fields_of, fresh_id};
 
 /// The longest lifetime: a year.
 const LIFETIME_S_MAX: u64 = 365 * 86_400;
 /// The longest referrer in a question. Clients choose it.
 const REFERER_BYTES_MAX: usize = 1_024;
 
-impl BackEnd for Service {
-    fn reviews(&self, action: Action) -> bool {
-        self.before.reviews(kind_of(action))
-    }
-
-    fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict> {
-        Box::pin(self.before.review_client(request))
-    }
-}
-
 impl Before {
-    async fn review_client(&self, client: &AccessRequest<'_>) -> Verdict {
+    pub(crate) fn reviews_clients(&self, action: Action) -> bool {
+        self.reviews(kind_of(action))
+    }
+
+    pub(crate) async fn review_client(&self, client: &AccessRequest<'_>) -> Verdict {
         let kind = kind_of(client.action);
         let Some(address) = self.find(|config| config.kinds.contains(&kind)) else {
             return Verdict::Allowed(Grant::default());

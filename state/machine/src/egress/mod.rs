@@ -25,9 +25,9 @@ pub use self::{
     jobs::{ExportJob, WebhookJob},
 };
 use crate::{
-    Domain, State, Tick, Transaction,
+    DOMAINS, Domain, State, Tick, Transaction,
     jobs::Leased,
-    mixes, outbox,
+    outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
@@ -154,7 +154,7 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
         tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
         outbox::on_egress(tx, event);
         jobs::follow(tx, event);
-        mixes::on_egress(tx, &event.egress);
+        DOMAINS.iter().for_each(|domain| (domain.follow_egress)(tx, &event.egress));
         if event.kind == EventKind::Started {
             tx.wake_leader();
         }

@@ -142,6 +142,18 @@ impl Domain for Mixes {
         }
     }
 
+    /// Takes note of an egress that has ended or lost its room.
+    fn follow_egress(tx: &mut Transaction<'_>, egress: &egress::Egress) {
+        let is_over = !egress.runs() || egress.room_closed_at.is_some();
+        if is_over
+            && is_mix_room(&egress.room)
+            && let Some(mix) = of_stream(tx, &egress.stream).filter(|mix| mix.egress == egress.id)
+        {
+            OVER.put(tx, egress.stream.as_str().as_bytes(), &(mix.stream, mix.egress));
+            tx.wake_leader();
+        }
+    }
+
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let end = |(stream, egress)| Command { stream, egress, action: Action::End };
         OVER.list(tick.rows, &[], ENDS_MAX).into_iter().map(end).collect()
@@ -208,18 +220,6 @@ pub fn of_stream(rows: &dyn View, stream: &StreamName) -> Option<Mix> {
 /// Whether a room has the name of a mix's.
 pub(crate) fn is_mix_room(room: &RoomName) -> bool {
     room.as_str().starts_with(ROOM_PREFIX)
-}
-
-/// Takes note of an egress that has ended or lost its room.
-pub(crate) fn on_egress(tx: &mut Transaction<'_>, egress: &egress::Egress) {
-    let is_over = !egress.runs() || egress.room_closed_at.is_some();
-    if is_over
-        && is_mix_room(&egress.room)
-        && let Some(mix) = of_stream(tx, &egress.stream).filter(|mix| mix.egress == egress.id)
-    {
-        OVER.put(tx, egress.stream.as_str().as_bytes(), &(mix.stream, mix.egress));
-        tx.wake_leader();
-    }
 }
 
 /// A stream's name stays reserved for the room of its last egress, so a mix takes over the room
