@@ -135,8 +135,7 @@ impl LiveService {
 
         let transcoders =
             Transcoders::new(worker.as_deref()).with_whep_limit(settings.whep_transcoders);
-        let allows_private = Reloadable::new(egress_private_networks);
-        let guard = TargetGuard { allows_private, is_closed: !settings.push_to_targets };
+        let guard = TargetGuard::new(egress_private_networks, settings.push_to_targets);
         let context = EgressContext::new(
             worker.clone(),
             settings.images,

@@ -16,10 +16,14 @@ pub(crate) struct TargetGuard {
     /// Whether targets may be on this machine or in private networks.
     pub(crate) allows_private: Reloadable<bool>,
     /// Whether no push may leave this node, as in the trial of a restore.
-    pub(crate) is_closed: bool,
+    is_closed: bool,
 }
 
 impl TargetGuard {
+    pub(crate) fn new(allows_private: bool, allows_pushes: bool) -> Self {
+        Self { allows_private: Reloadable::new(allows_private), is_closed: !allows_pushes }
+    }
+
     /// Whether a target is known to be refused. A name that does not resolve now may do so later.
     pub(crate) async fn refuses(&self, url: &str) -> bool {
         let Some(host) = host_of(url).filter(|_| !*self.allows_private.get()) else { return false };
