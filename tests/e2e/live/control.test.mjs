@@ -214,6 +214,8 @@ extended("a minute of hls.js asks once, and WHEP and WHIP are asked about and ba
   const balancer = later(await Balancer.start(shared.cluster.all));
   balancer.prefer(second);
   await goOnAir(first, room, later);
+  // Before that the node answers 503, and the balancer tries another, which would ask too.
+  await until("a playlist", async () => (await fetch(`${second.http}/live/${room}.m3u8`)).ok);
 
   const page = await chromium.open(`${balancer.http}/healthz`);
   await page.addScriptTag({ path: `${ROOT}/tests/node_modules/hls.js/dist/hls.min.js` });
