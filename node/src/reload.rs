@@ -123,7 +123,7 @@ impl Reloader {
 /// Checks what only a node reads of a configuration, without opening ports or data.
 pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
     crate::live::settings(&config)?;
-    Receivers::parse(config.webhooks()).context("reading [webhook]")?;
+    Receivers::parse(config.webhooks()).context("reading webhook.urls and webhook.tencent")?;
     tls::settings(&config)?.check_files()?;
     ChatServices::check(&config)?;
     config.library_settings().check()?;

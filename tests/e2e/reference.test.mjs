@@ -123,6 +123,8 @@ const SAMPLES = {
   "callbacks.before.url": '"https://backend.example.org"',
   "callbacks.before.kinds": '["message"]',
   "callbacks.after.url": '"https://backend.example.org"',
+  "webhook.tencent.url": '"https://backend.example.org"',
+  "webhook.tencent.key": `"${"0123456789abcdef".repeat(2)}"`,
   "sms.secret": `"${"0123456789abcdef".repeat(2)}"`,
   "sms.countries": '["DE"]',
   "sms.budgets.country": '"DE"',
