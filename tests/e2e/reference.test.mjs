@@ -120,6 +120,7 @@ const SAMPLES = {
   "rtc.bind": '"127.0.0.1"',
   "rtc.ice_servers.urls": '["stun:stun.example.org"]',
   "tls.bind": '"127.0.0.1"',
+  "live.rtmps_port": "0",
   "callbacks.before.url": '"https://backend.example.org"',
   "callbacks.before.kinds": '["message"]',
   "callbacks.after.url": '"https://backend.example.org"',
