@@ -135,6 +135,7 @@ extended("after a stop of all nodes no slate goes on air, and the next encoder i
   await Promise.all(cluster.all.map((node) => node.spawn()));
   await until("the failover to be off", async () => !(await backEnd(first).ask("GET", path(room))).status.onAir);
   await until("the session to end", async () => (await ask(first, "GET", `/v1/streams/${room}`)).body.session.state === "ended");
+  for (const node of cluster.all) assert.equal(await node.counted("stoa_live_switches_total", "source", "slate"), 0);
 
   later(new Encoder(first, room, "red"));
   await statusIs({ onAir: "primary" });
