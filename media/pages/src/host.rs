@@ -88,8 +88,14 @@ impl Host {
     }
 
     /// Web egresses push where other egresses may, and page recordings where their pages may go.
+    /// A node that may not push refuses both.
     pub(crate) fn push_guard(&self, is_egress: bool) -> Arc<dyn PushGuard> {
-        if is_egress { Arc::clone(&self.parts.egress_guard) } else { self.guard.clone() }
+        let egress_guard = &self.parts.egress_guard;
+        if is_egress || egress_guard.refuses_all() {
+            return Arc::clone(egress_guard);
+        }
+
+        self.guard.clone()
     }
 
     pub(crate) fn running(&self) -> MutexGuard<'_, BTreeMap<String, Calls>> {

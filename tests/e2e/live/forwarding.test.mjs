@@ -12,6 +12,7 @@ import { createServer } from "node:tls";
 import { Balancer } from "../../harness/balancer.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { selfSigned } from "../../harness/https.mjs";
+import { LibraryClient } from "../../harness/library.mjs";
 import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -106,6 +107,9 @@ scenario("a node that may not push says so, and sends nothing to a target", {}, 
 
   const answer = await inStates(node, room, "failed");
   assert.match(JSON.stringify(answer), /egress\.push_to_targets/);
+
+  const recording = await new LibraryClient(node).send("POST", "/v1/pages", { url: `${node.http}/`, push: [platform.url] });
+  assert.match(recording.body.detail, /^push: egress\.push_to_targets/);
   assert.deepEqual(platform.broadcasts, []);
 });
 

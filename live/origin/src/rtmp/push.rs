@@ -58,6 +58,11 @@ pub trait PushGuard: Send + Sync {
         host: &'a str,
         port: u16,
     ) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>>;
+
+    /// Whether no push may leave this node, wherever it goes.
+    fn refuses_all(&self) -> bool {
+        false
+    }
 }
 
 /// Begins pushes.

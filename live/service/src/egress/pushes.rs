@@ -64,6 +64,10 @@ impl PushGuard for TargetGuard {
             })
         })
     }
+
+    fn refuses_all(&self) -> bool {
+        self.is_closed
+    }
 }
 
 /// Where an egress is pushed to.
