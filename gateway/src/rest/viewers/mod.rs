@@ -67,7 +67,7 @@ const SHOW_AUDIENCE: Operation = Operation::new(
     ("GET", AUDIENCE),
     None,
     "Audience",
-    "Returns the room's live status, start time and viewer count. Any token for the room.",
+    "Returns the room's live status, start time and viewer count, and whether it is recorded. Any token for the room.",
 );
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
@@ -204,16 +204,28 @@ async fn audience(
     }
     request.caller.require_room(&room)?;
     let egresses = api.egresses(Some(&room));
-    let mixing_disabled = api.config.live.is_mixing_disabled;
+    let has_recorder = api.log.state().rooms.room(&room).is_some_and(|room| room.recording);
+    let not_live = pb::Audience {
+        mixing_disabled: api.config.live.is_mixing_disabled,
+        recording: has_recorder || egresses.iter().any(records),
+        ..pb::Audience::default()
+    };
+
     let is_out = |egress: &Egress| {
         let is_broadcast = !egress.spec.ends_with_room();
         is_broadcast && matches!(egress.state, EgressState::Live | EgressState::Interrupted)
     };
     let Some(egress) = egresses.into_iter().rev().find(is_out) else {
-        return Ok(Json(pb::Audience { mixing_disabled, ..Default::default() }));
+        return Ok(Json(not_live));
     };
     let origin = api.config.live.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&egress.stream));
     let viewers = viewers.into_iter().fold(0, u32::saturating_add);
-    Ok(Json(pb::Audience { live: true, since: egress.created_at.0, viewers, mixing_disabled }))
+    let pushed = !egress.spec.targets.is_empty();
+    Ok(Json(pb::Audience { live: true, since: egress.created_at.0, viewers, pushed, ..not_live }))
+}
+
+/// Whether an egress keeps what it gets, or is about to.
+fn records(egress: &Egress) -> bool {
+    egress.runs() && (egress.spec.recording.is_some() || !egress.spec.exports.is_empty())
 }
