@@ -43,6 +43,11 @@ const SHAPES = {
 /** An icon's name. */
 export type IconName = keyof typeof SHAPES;
 
+/** An icon's shape, as the data of an SVG path. */
+export function iconPath(name: IconName): string {
+  return SHAPES[name];
+}
+
 const SVG = "http://www.w3.org/2000/svg";
 
 /** Draws an icon. It says nothing to screen readers: whatever holds it carries the words. */

@@ -1,13 +1,15 @@
 // UI components shared by several views.
 
+import { t } from "../words/common";
 import { PREFIX } from "./base";
 import { h, setText, show } from "./dom";
 import { logo } from "./icons";
 import type { Problem } from "./problem";
+import { keepLanguage, type Language, LANGUAGES, language } from "./words";
 
 /** The logo and the name. */
 export function brand(): HTMLElement {
-  return h("a", { class: "brand", attrs: { href: `${PREFIX}/`, "aria-label": "Stoa, start page" } }, logo(), h("span", { text: "Stoa" }));
+  return h("a", { class: "brand", attrs: { href: `${PREFIX}/`, "aria-label": t("startPage", { name: "Stoa" }) } }, logo(), h("span", { text: "Stoa" }));
 }
 
 /** The logo where a press must not lead away. */
@@ -37,9 +39,27 @@ export function footer(): HTMLElement {
   return h(
     "footer",
     { class: "foot" },
-    h("span", { text: "Works with LiveKit client SDKs; not affiliated with LiveKit, Inc." }),
-    h("a", { text: "Licences", attrs: { href: document.body.dataset["licences"] ?? "#", target: "_blank", rel: "noopener" } }),
+    h("span", { text: t("notAffiliated") }),
+    h("a", { text: t("licences"), attrs: { href: document.body.dataset["licences"] ?? "#", target: "_blank", rel: "noopener" } }),
+    languagePicker(),
+    language() === "en" ? undefined : h("span", { text: t("modelTranslation") }),
   );
+}
+
+/** Chooses the language. That loads the page again, so it does not belong into a call. */
+export function languagePicker(): HTMLSelectElement {
+  const options = Object.entries(LANGUAGES).map(([value, name]) => h("option", { text: name, attrs: { value, lang: value } }));
+  const picker = h("select", { class: "language", attrs: { "aria-label": t("language") } }, ...options);
+  picker.value = language();
+
+  picker.addEventListener("change", () => {
+    keepLanguage(picker.value as Language);
+    // The address carries it too, because storage may be forbidden.
+    const address = new URL(location.href);
+    address.searchParams.set("lang", picker.value);
+    location.replace(address);
+  });
+  return picker;
 }
 
 /** An empty place for a problem. */
