@@ -16,6 +16,9 @@ use crate::media::{Frame, Unit};
 /// The slate waits this long for the key frame of an encoder that works: a short freeze is better
 /// than a glimpse of the slate.
 const KEY_FRAME_WITHIN: Duration = Duration::from_secs(10);
+/// A stream that begins with both encoders connected waits this long for the primary. The inputs
+/// are read in no certain order, and a backup that came first would stay until the switch back.
+const PRIMARY_WITHIN: Duration = Duration::from_secs(1);
 
 /// When a switcher switches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -203,9 +206,16 @@ impl Switcher {
 
     /// Whether an input that works should replace what is on air.
     fn is_better(&self, now: Instant, input: Input) -> bool {
-        let Air::Input(on_air, _) = self.air else { return true };
-        let current = self.feed(on_air);
         let candidate = self.feed(input);
+        let on_air = match self.air {
+            Air::Input(on_air, _) => on_air,
+            Air::Off if input == Input::Backup && self.primary.link == Link::Connected => {
+                return candidate.steady_for(now) >= PRIMARY_WITHIN;
+            }
+            Air::Off | Air::Detached(_) | Air::Slate(..) => return true,
+        };
+
+        let current = self.feed(on_air);
         let is_back = candidate.steady_for(now) >= self.policy.switch_back_after;
         !current.works(now)
             || (current.is_frozen(now) && candidate.configs.video.is_some())

@@ -175,6 +175,28 @@ fn both_running(policy: Policy) -> Studio {
 }
 
 #[test]
+fn a_stream_begins_with_the_primary_although_the_backup_is_read_first() {
+    let mut studio = Studio::new(POLICY);
+    studio.switcher.set_link(Input::Primary, Link::Connected);
+    studio.connect(Input::Backup, USUAL);
+    studio.run(100);
+    studio.connect(Input::Primary, USUAL);
+    studio.run(3_000);
+
+    assert_eq!(studio.switches(), [(100, PRIMARY)]);
+}
+
+#[test]
+fn a_stream_begins_with_the_backup_if_the_primary_is_connected_and_silent() {
+    let mut studio = Studio::new(POLICY);
+    studio.switcher.set_link(Input::Primary, Link::Connected);
+    studio.connect(Input::Backup, USUAL);
+    studio.run(3_000);
+
+    assert_eq!(studio.switches(), [(1_000, BACKUP)]);
+}
+
+#[test]
 fn the_backup_takes_over_with_a_key_frame_that_came_during_the_silence() {
     let mut studio = both_running(POLICY);
     studio.run(1_000);
