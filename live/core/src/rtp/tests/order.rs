@@ -31,10 +31,10 @@ fn config(codec: Codec) -> VideoConfig {
     VideoConfig { codec: VideoCodec::Vp8, record: Bytes::new(), width: 320, height: 180 }
 }
 
-/// A frame of about `len` bytes; every tenth is a key frame.
+/// A frame of about `len` bytes; every tenth is a key frame. No two are equal, however short.
 fn frame(codec: Codec, number: u64, len: usize) -> Frame {
     let keyframe = number.is_multiple_of(10);
-    let body: Vec<u8> = (number..).map(|byte| (byte % 251) as u8).take(len).collect();
+    let body: Vec<u8> = (number..).map(|byte| (byte % 251) as u8).take(len + 1).collect();
     let data = if codec == Codec::H264 {
         let mut data = BytesMut::new();
         let head = [if keyframe { 0x65 } else { 0x41 }, 0x88];
