@@ -8,6 +8,7 @@
 
 mod announcer;
 mod blocks;
+mod calls;
 mod chat;
 mod context;
 mod device_prober;
