@@ -311,6 +311,8 @@ fn chat_config(
         sign_up: config.chat.sign_up || config.dev,
         live_in_calls: !config.chat.live_in_calls_disabled,
         live_in_calls_open: config.chat.live_in_calls_open,
+        calls_in_conversations: !config.chat.calls_disabled && config.room.auto_create,
+        findable_by_default: config.chat.findable_by_default || config.dev,
         node: log.node(),
         calls,
         offline_after: config.timeouts.offline(),

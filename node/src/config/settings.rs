@@ -210,6 +210,12 @@ pub(crate) struct Chat {
     pub(crate) live_in_calls_disabled: bool,
     /// Whether any account may join a call's live chat without the call's token.
     pub(crate) live_in_calls_open: bool,
+    /// Whether users are kept from calling each other in their conversations. Otherwise any account
+    /// can get tokens for the rooms of its own calls.
+    pub(crate) calls_disabled: bool,
+    /// Whether strangers find a user by name who has not chosen otherwise. In development mode they
+    /// always do.
+    pub(crate) findable_by_default: bool,
     /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
     /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
     /// address or an IPv6 /64; set `behind_proxy` behind a proxy, or all users share one.

@@ -177,6 +177,7 @@ metrics! {
         Counter stoa_im_frames_malformed_total() "Unreadable chat frames."
         Counter stoa_im_requests_refused_total() "Requests beyond the node's queue."
         Counter stoa_im_reads_refused_total() "Queries beyond 1024 at once."
+        Counter stoa_im_reports_refused_total() "Reports of messages beyond a limit of the queue."
         Counter stoa_im_hashes_refused_total() "Passwords beyond the hashing queue."
         Counter stoa_im_typing_not_kept_total() "Typing indicators over the limit."
         Counter stoa_im_node_messages_dropped_total() "Soft state not queued for other nodes."

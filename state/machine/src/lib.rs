@@ -19,6 +19,7 @@ pub mod blobs;
 pub mod callbacks;
 pub mod certificates;
 pub mod chat;
+pub mod chat_invitations;
 pub mod data_blobs;
 mod domain;
 pub mod egress;
@@ -37,6 +38,7 @@ pub mod objects;
 pub mod outbox;
 pub mod push;
 pub mod recordings;
+pub mod reports;
 pub mod rooms;
 pub mod sms;
 mod snapshot;
@@ -89,4 +91,6 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
+    Registration::of::<chat_invitations::ChatInvitations>(),
+    Registration::of::<reports::Reports>(),
 ];
