@@ -48,7 +48,7 @@ const URL_IMPORTS = {
       const found = await builder.resolve(path.slice(0, -"?url".length), { resolveDir, kind });
       return { path: found.path, errors: found.errors, pluginData: "url" };
     });
-    builder.onLoad({ filter: /\.m?js$/ }, async ({ path, pluginData }) => (pluginData === "url" ? { contents: await readFile(path), loader: "file" } : undefined));
+    builder.onLoad({ filter: /\.(m?js|binarypb|tflite)$/ }, async ({ path, pluginData }) => (pluginData === "url" ? { contents: await readFile(path), loader: "file" } : undefined));
   },
 };
 const shared = { absWorkingDir: here, preserveSymlinks: true, bundle: true, format: "esm", target: "es2022", logLevel: "warning" };
@@ -83,7 +83,8 @@ async function buildTests() {
     outdir: "build/tests",
     entryNames: "[name]",
     outExtension: { ".js": ".mjs" },
-    loader: { ".wasm": "empty", ".tflite": "empty" },
+    loader: { ".wasm": "file" },
+    plugins: [URL_IMPORTS],
     platform: "node",
   });
 }
@@ -142,7 +143,7 @@ async function buildGroup(out, pages, minify) {
     entryNames: "assets/[name]-[hash]",
     chunkNames: "assets/part-[hash]",
     assetNames: "assets/[name]-[hash]",
-    loader: { ".wasm": "file", ".tflite": "file" },
+    loader: { ".wasm": "file" },
     plugins: [URL_IMPORTS],
     splitting: pages.some((page) => page.split),
     outdir: out,

@@ -30,8 +30,10 @@ use crate::GatewayState;
 const READY_AFTER_MAX: Duration = Duration::from_secs(2);
 
 /// Content Security Policy: what pages may load and where they may connect to. Styles set from
-/// scripts need `unsafe-inline`; scripts do not.
-const CONTENT_POLICY: &str = "default-src 'self'; connect-src 'self' ws: wss:; img-src 'self' data: blob:; \
+/// scripts need `unsafe-inline`; scripts do not. Background blur and noise suppression are
+/// WebAssembly.
+const CONTENT_POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; \
+    connect-src 'self' ws: wss:; img-src 'self' data: blob:; \
     media-src 'self' blob: mediastream:; worker-src 'self' blob:; style-src 'self' 'unsafe-inline'; \
     object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";
 

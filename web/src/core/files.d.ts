@@ -4,11 +4,6 @@ declare module "*.wasm" {
   export default url;
 }
 
-declare module "*.tflite" {
-  const url: string;
-  export default url;
-}
-
 declare module "*?url" {
   const url: string;
   export default url;
