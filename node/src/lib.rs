@@ -83,7 +83,7 @@ enum Command {
         #[command(flatten)]
         flags: Flags,
     },
-    /// Print a link that takes one person into a call.
+    /// Print a link into a call: for one person, for all guests, or for hosts.
     Invite(invite::Args),
     /// Make an access token.
     Token(token::Args),

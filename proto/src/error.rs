@@ -84,6 +84,9 @@ codes! {
     2010 StaleSession "the session is no longer known" "Join again.";
     2011 RoomExists "the room exists with other settings" "Use the existing room or delete it first.";
     2012 NothingPublished "the room has nothing to watch" "Wait until a track is published.";
+    2020 RoomLocked "the room is locked" "Ask a host to unlock it.";
+    2021 AwaitingAdmission "a host has yet to admit the participant from the waiting room" "Try again every few seconds, which keeps the place.";
+    2022 AdmissionDenied "a host has turned the participant away, or removed them" "Ask a host to admit them.";
     2070 TooManyRevocations "the tokens were not revoked, because a limit is reached" "Let the tokens expire, or go on in a room of another name.";
     2080 DispatchNotFound "the room has no such agent dispatch" "List the room's dispatches and use one of their ids.";
     2081 RpcFailed "the participant answered a call with an error, or not in time" "Look at `rpc_code` in the error's `meta`.";

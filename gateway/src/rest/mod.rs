@@ -6,6 +6,7 @@
 
 mod agents;
 mod config;
+mod doors;
 mod egress;
 mod ingress;
 mod links;
@@ -28,6 +29,7 @@ type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
 const CAPABILITIES: &[Capability] = &[
     agents::endpoints,
     config::endpoints,
+    doors::endpoints,
     egress::endpoints,
     ingress::endpoints,
     links::endpoints,

@@ -23,6 +23,7 @@ use axum::{
 use platform_http::Error;
 use rooms_signal::node_api::Call;
 
+pub(crate) use self::token::own_url;
 use crate::GatewayState;
 
 /// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps

@@ -15,6 +15,9 @@ pub const fn status_of(code: ErrorCode) -> StatusCode {
         ErrorCode::GrantMissing
         | ErrorCode::WrongRoom
         | ErrorCode::KeyNotPermitted
+        | ErrorCode::RoomLocked
+        | ErrorCode::AwaitingAdmission
+        | ErrorCode::AdmissionDenied
         | ErrorCode::NotPermitted => StatusCode::FORBIDDEN,
         ErrorCode::IdentityMissing
         | ErrorCode::MalformedRequest

@@ -22,6 +22,7 @@ pub mod chat;
 pub mod chat_invitations;
 pub mod data_blobs;
 mod domain;
+pub mod doors;
 pub mod egress;
 pub mod files;
 pub mod forwarding;
@@ -91,6 +92,7 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
+    Registration::of::<doors::Doors>(),
     Registration::of::<chat_invitations::ChatInvitations>(),
     Registration::of::<reports::Reports>(),
 ];
