@@ -74,7 +74,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
-    let gateway = gateway.with_mesh(cluster.mesh());
+    let gateway = gateway.with_mesh(cluster.mesh()).with_slides(&store);
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
     let gateway = with_streams(gateway.with_endpoints(library.endpoints()), &live, &services);

@@ -5,6 +5,7 @@
 //! rate-limited, and fail with an [`Error`], which becomes problem details.
 
 mod agents;
+mod board;
 mod config;
 mod doors;
 mod egress;
@@ -28,6 +29,7 @@ type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
 
 const CAPABILITIES: &[Capability] = &[
     agents::endpoints,
+    board::endpoints,
     config::endpoints,
     doors::endpoints,
     egress::endpoints,

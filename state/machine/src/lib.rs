@@ -16,6 +16,7 @@ mod agent_model;
 mod agent_table;
 pub mod agents;
 pub mod blobs;
+pub mod board;
 pub mod callbacks;
 pub mod certificates;
 pub mod chat;
@@ -89,6 +90,7 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<mixes::Mixes>(),
     Registration::of::<agents::Agents>(),
     Registration::of::<data_blobs::DataBlobs>(),
+    Registration::of::<board::Boards>(),
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
