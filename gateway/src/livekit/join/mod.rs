@@ -252,6 +252,7 @@ impl AuthorizedJoin {
             auto_subscribe: self.attempt.auto_subscribe,
             client_protocol: self.attempt.client.client_protocol,
             capabilities: self.attempt.client.capabilities.clone(),
+            device: client::device(&self.attempt.client),
             codecs: without(&shared.config.codecs, &unusable),
             token: Some(self.caller.original_dates()),
             create: self.caller.room_settings(&shared.config.rooms.get().defaults),

@@ -18,6 +18,8 @@ pub struct RecoveryCounts {
 pub struct Stats {
     /// Media packets, repaired ones too.
     pub packets: u64,
+    /// Bytes of payload in them, without those that redundancy repeated.
+    pub bytes: u64,
     /// Packets that were lost at first; those that were only reordered are not among them.
     pub missed: u64,
     /// Packets that nothing repaired in time.

@@ -50,6 +50,8 @@ impl Anchor {
 pub(super) struct Report {
     packets: u32,
     bytes: u32,
+    /// `bytes` at the last call of [`Outbound::take_sent_bytes`].
+    taken_bytes: u32,
     clock_hz: u32,
     /// The least delayed packets of the last window and of this one.
     last: Option<Anchor>,
@@ -139,6 +141,15 @@ impl Outbound {
             writer.sender_report(ssrc, &info, &[]);
         }
         self.report_at = self.streams.iter().flatten().filter_map(|s| s.report.due_at).min();
+    }
+
+    /// Bytes of payload that were sent since the last call, from the counters of sender reports.
+    pub fn take_sent_bytes(&mut self) -> u64 {
+        let take = |report: &mut Report| {
+            let before = std::mem::replace(&mut report.taken_bytes, report.bytes);
+            u64::from(report.bytes.wrapping_sub(before))
+        };
+        self.streams.iter_mut().flatten().map(|stream| take(&mut stream.report)).sum()
     }
 
     /// When the next report is due.

@@ -73,6 +73,25 @@ pub struct Health {
     pub repaired: RecoveryCounts,
     /// Retransmissions dropped because their queue was full.
     pub dropped: u64,
+    /// What went each way.
+    pub traffic: Traffic,
+}
+
+/// The media of a connection since its [`Health`] was last taken. Up is what the client sends.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Traffic {
+    /// Packets that the client sent, whether they arrived or not.
+    pub up_packets: u64,
+    /// Those of them that were lost at first.
+    pub up_missed: u64,
+    /// Bytes of payload that arrived.
+    pub up_bytes: u64,
+    /// Bytes of payload that were sent to the client, without repairs.
+    pub down_bytes: u64,
+    /// The share of packets to the client that get lost, by its latest feedback.
+    pub down_loss_permille: u16,
+    /// Whether the client asked for a key frame.
+    pub is_keyframe_requested: bool,
 }
 
 /// RTP and RTCP of one connection.
@@ -90,6 +109,8 @@ pub struct RtpSession {
     reader: Reader,
     meter: ConnectionStats,
     share: MediaShare,
+    /// See [`Traffic::is_keyframe_requested`].
+    is_keyframe_requested: bool,
     events: VecDeque<Event>,
     scratch: ReusedBuffers,
 }
@@ -123,6 +144,7 @@ impl RtpSession {
             reader: Reader::default(),
             meter: ConnectionStats::default(),
             share: MediaShare::new(now),
+            is_keyframe_requested: false,
             events: VecDeque::new(),
             scratch: ReusedBuffers::default(),
         }
@@ -202,6 +224,7 @@ impl RtpSession {
 
     fn on_keyframe(&mut self, media: Ssrc) {
         if let Some(stream) = self.outbound.find(media) {
+            self.is_keyframe_requested = true;
             self.push(Event::Keyframe(stream));
         }
     }
@@ -379,7 +402,7 @@ impl RtpSession {
     }
 
     /// How the connection did since the last call.
-    pub fn take_health(&mut self) -> Health {
+    pub fn take_health(&mut self, now: Instant) -> Health {
         let inbound = self.inbound.take_stats();
         let path = self.path();
         #[expect(clippy::cast_precision_loss, reason = "a share of packets")]
@@ -393,7 +416,24 @@ impl RtpSession {
             nacks: (inbound.nacks, self.outbound.take_nack_count()),
             repaired: inbound.repaired,
             dropped: self.outbound.take_dropped(),
+            traffic: Traffic {
+                up_packets: inbound.packets + inbound.lost,
+                up_missed: inbound.missed,
+                up_bytes: inbound.bytes,
+                down_bytes: self.outbound.take_sent_bytes(),
+                down_loss_permille: self.down_loss_permille(now),
+                is_keyframe_requested: std::mem::take(&mut self.is_keyframe_requested),
+            },
         }
+    }
+
+    /// The estimator hears only of packets with transport-wide numbers. Without any, as in a call
+    /// without video, receiver reports tell.
+    #[expect(clippy::cast_possible_truncation, reason = "a share is at most 1000 permille")]
+    fn down_loss_permille(&self, now: Instant) -> u16 {
+        let estimator = self.control.as_ref().map(|control| &control.estimator);
+        let estimator = estimator.filter(|estimator| estimator.send_rate(now) > Bitrate::ZERO);
+        (self.meter.path(estimator).loss.clamp(0.0, 1.0) * 1000.0).round() as u16
     }
 }
 
