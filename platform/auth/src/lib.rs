@@ -29,7 +29,7 @@ pub mod stream_keys;
 mod tests;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
-pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, WATCHES_CLAIM};
+pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, WATCHES_CLAIM};
 pub use key_settings::{KeyGrantsError, KeySettings};
 pub use reloadable::Reloadable;
 pub use rotation::{KeyHistory, KeySnapshot};
