@@ -6,6 +6,7 @@
 
 mod agents;
 mod board;
+mod call_history;
 mod config;
 mod doors;
 mod egress;
@@ -30,6 +31,7 @@ type Capability = fn(Endpoints<GatewayState>) -> Endpoints<GatewayState>;
 const CAPABILITIES: &[Capability] = &[
     agents::endpoints,
     board::endpoints,
+    call_history::endpoints,
     config::endpoints,
     doors::endpoints,
     egress::endpoints,

@@ -11,6 +11,7 @@ const RELOADABLE: &[&str] = &[
     "chat.secret",
     "egress.private_networks",
     "files.limits",
+    "history",
     "key_grants",
     "keys",
     "keys_file",

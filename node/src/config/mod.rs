@@ -9,6 +9,7 @@ mod changes;
 mod environment;
 mod files;
 mod filter;
+mod history;
 mod log_targets;
 #[cfg(test)]
 mod reference;

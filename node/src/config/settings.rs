@@ -84,6 +84,9 @@ pub(crate) struct Config {
     pub(crate) live: Live,
     /// [Egress](../calls/egress.md) sends a room out as a live stream.
     pub(crate) egress: EgressConfig,
+    /// The [history of calls](../calls/history.md). The leader's values hold for the cluster, so
+    /// give all nodes the same.
+    pub(crate) history: super::history::History,
     /// [Webhooks](../calls/webhooks.md) report the events of rooms and streams.
     pub(crate) webhook: Webhook,
     /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
@@ -383,6 +386,7 @@ impl Default for Config {
             media: crate::library::MediaConfig::default(),
             live: Live::default(),
             egress: EgressConfig::default(),
+            history: super::history::History::default(),
             webhook: Webhook::default(),
             cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,

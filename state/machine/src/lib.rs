@@ -17,6 +17,7 @@ mod agent_table;
 pub mod agents;
 pub mod blobs;
 pub mod board;
+pub mod call_history;
 pub mod callbacks;
 pub mod certificates;
 pub mod chat;
@@ -94,6 +95,7 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
+    Registration::of::<call_history::CallHistory>(),
     Registration::of::<doors::Doors>(),
     Registration::of::<chat_invitations::ChatInvitations>(),
     Registration::of::<reports::Reports>(),
