@@ -104,10 +104,11 @@ fn refuse(parts: &Parts, error: &Error) -> Response {
 }
 
 async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
-    let visit = AuthorizedJoin::read(shared, parts)?;
+    let mut visit = AuthorizedJoin::read(shared, parts)?;
     if shared.draining() {
         return Err(Error::Draining);
     }
+    visit.pass_door(shared, parts).await?;
     agents::check_job(shared, &visit.caller, &visit.room).await?;
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
@@ -120,7 +121,7 @@ async fn admit(
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
-    let visit = AuthorizedJoin::read(shared, parts)?;
+    let mut visit = AuthorizedJoin::read(shared, parts)?;
     let permit = shared.limiter.socket()?;
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade
@@ -135,6 +136,7 @@ async fn admit(
     if shared.draining() {
         return Err(Error::Draining);
     }
+    visit.pass_door(shared, parts).await?;
     agents::check_job(shared, &visit.caller, &visit.room).await?;
     agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
     let arrivals = join(shared, visit).await?;
@@ -229,6 +231,12 @@ impl AuthorizedJoin {
         }
         let (room, identity) = room_and_identity(&caller)?;
         Ok(Self { caller, keys, room, identity, attempt })
+    }
+
+    /// A resume is not asked: its participant is inside.
+    async fn pass_door(&mut self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
+        let address = address(&parts.extensions);
+        shared.pass_door(&self.room, &self.identity, &mut self.caller.0.grant, address).await
     }
 
     fn join(
