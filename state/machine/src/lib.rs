@@ -38,6 +38,7 @@ mod machine;
 pub mod mixes;
 pub mod notes;
 pub mod objects;
+pub mod operators;
 pub mod outbox;
 pub mod push;
 pub mod recordings;
@@ -52,6 +53,7 @@ mod table;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
+pub mod trail;
 mod transaction;
 
 pub use state_rooms::RestoreError;
@@ -95,6 +97,8 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
+    Registration::of::<operators::Operators>(),
+    Registration::of::<trail::Trail>(),
     Registration::of::<call_history::CallHistory>(),
     Registration::of::<doors::Doors>(),
     Registration::of::<chat_invitations::ChatInvitations>(),
