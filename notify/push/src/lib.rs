@@ -17,8 +17,8 @@
 //! Codemap, without I/O: `model`; `plan` who is concerned; `quiet` quiet hours; `holder` the
 //! decisions of a lease; `compose` what a push says; `unread` badges; `direct` calls and tests;
 //! `address` stored addresses. With I/O: `dispatcher` the job; `service` what a node's parts share;
-//! `remote` requests to the holder from any node; `reminders` the job that tells viewers that a
-//! stream has begun; `rest`.
+//! `remote` requests to the holder from any node; `ringing` the calls of conversations; `reminders`
+//! the job that tells viewers that a stream has begun; `rest`.
 
 mod address;
 mod compose;
@@ -34,6 +34,7 @@ mod quiet;
 mod reminders;
 mod remote;
 mod rest;
+mod ringing;
 mod service;
 #[cfg(test)]
 mod tests;
@@ -73,6 +74,7 @@ impl Push {
         let reminders = Runner::start(&context.log, Arc::new(ReminderWorker(service.clone())));
         let worker = DispatchWorker::new(service);
         tokio::spawn(stop.clone().run_until_cancelled_owned(remote::serve(worker.clone())));
+        tokio::spawn(stop.clone().run_until_cancelled_owned(ringing::follow(worker.clone())));
         let runner = Runner::start(&context.log, Arc::new(worker.clone()));
         Ok(Self { worker, runner, reminders, stop })
     }
