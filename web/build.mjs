@@ -25,8 +25,8 @@ const EMBED = { name: "embed", template: "embed.html", roots: { "embed.html": ".
 const REFERENCE = { name: "reference", template: "reference.html", entry: "src/reference/main.ts", style: "src/style/reference-page.css" };
 /** The player for other pages. Its name has no hash, because they keep the address; hls.js is a part of its own. */
 const PLAYER = { entryPoints: { player: "src/player/main.ts" }, chunkNames: "assets/part-[hash]", splitting: true, loader: { ".css": "text" } };
-/** The service worker. Its name has no hash: browsers keep the address, and its folder is its scope. */
-const WORKER = { entry: "src/worker/main.ts", file: "service-worker.js" };
+/** The service workers. Their names have no hash: browsers keep the address, and its folder bounds their scope. */
+const WORKERS = { "service-worker": "src/worker/main.ts", "watch-worker": "src/watch/worker.ts" };
 /**
  * What a view may weigh until it can be used, in bytes of Brotli: its page, style and script, and the lazy `parts` that
  * it needs at once, named by their sources without an ending.
@@ -97,7 +97,7 @@ async function buildPages(out, pages, minify) {
   const groups = [pages.filter(hasCalls), ...pages.filter((page) => !hasCalls(page)).map((page) => [page])];
   const built = await Promise.all(groups.map((group) => buildGroup(out, group, minify)));
   built.push((await build({ ...shared, ...PLAYER, outdir: out, minify, legalComments: "none", metafile: true })).metafile);
-  await build({ ...shared, entryPoints: [WORKER.entry], outfile: join(out, WORKER.file), format: "iife", minify });
+  await build({ ...shared, entryPoints: WORKERS, outdir: out, format: "iife", minify });
   const outputs = built.flatMap((metafile) => Object.keys(metafile.outputs).map((path) => relative(out, path)));
   const inputs = built.flatMap((metafile) => Object.keys(metafile.inputs));
   const licences = await addAsset(outdir, "licences.txt", await licenceText(inputs));

@@ -24,7 +24,7 @@ const PUBLIC = {
   "a port that is not public": /^GET \/metrics$/,
   "development mode": /^POST \/v1\/token$/,
   "a refresh token, or a code by SMS": /^POST \/v1\/(sessions\/refresh|sessions\/sms|sms\/codes)$/,
-  "the signed URL of a stream": /^\S+ \/(live|wh[ie]p\/live)\/|^POST \/v1\/streams\/\{stream\}\/pass$/,
+  "the signed URL of a stream": /^\S+ \/(live|wh[ie]p\/live)\/|^POST \/v1\/streams\/\{stream\}\/pass$|^GET \/v1\/streams\/\{stream\}\/card$/,
   "the signed URL of an asset or a file": /^\S+ \/library\/\{asset\}\/|^GET \/v1\/(oembed|files\/\{file\}\/\{name\})$/,
   "the request's signature, or a carrier's secret": /^\S+ \/(tc3|v1\/sms\/carriers\/\{name\}\/callback)$/,
 };

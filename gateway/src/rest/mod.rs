@@ -15,6 +15,7 @@ mod links;
 mod notes;
 mod openapi;
 mod request;
+mod stream_cards;
 mod targets;
 mod viewers;
 
@@ -38,6 +39,7 @@ const CAPABILITIES: &[Capability] = &[
     ingress::endpoints,
     links::endpoints,
     notes::endpoints,
+    stream_cards::endpoints,
     targets::endpoints,
     viewers::endpoints,
 ];

@@ -303,6 +303,7 @@ metrics! {
         Counter stoa_push_skipped_total(reason) "Devices that needed no push."
         Gauge stoa_push_rounds_waiting() "Conversations whose pushes are not sent yet."
         Counter stoa_push_rounds_overflowed_total() "Rounds over the limit, found later by a scan."
+        Counter stoa_push_reminders_refused_total() "Reminders of streams that were not stored."
         Gauge stoa_push_alarms() "Push services that refuse this cluster's credentials."
     }
     "Callbacks" {

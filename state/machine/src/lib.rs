@@ -47,6 +47,7 @@ pub mod rooms;
 pub mod sms;
 mod snapshot;
 pub mod stream_bans;
+pub mod stream_cards;
 pub mod stream_sessions;
 pub mod stream_viewers;
 mod table;
@@ -97,6 +98,7 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<stream_sessions::StreamSessions>(),
     Registration::of::<stream_viewers::StreamViewers>(),
     Registration::of::<stream_bans::StreamBans>(),
+    Registration::of::<stream_cards::StreamCards>(),
     Registration::of::<operators::Operators>(),
     Registration::of::<trail::Trail>(),
     Registration::of::<call_history::CallHistory>(),
