@@ -106,9 +106,11 @@ async function buildPages(out, pages, minify) {
   const manifest = await addAsset(outdir, "page.webmanifest", manifestTemplate.replaceAll("{{icon}}", basename(icon)));
 
   const outputFiles = Object.assign({}, ...built.map((metafile) => metafile.outputs));
+  // The watch page loads it for a viewer who comes into the call.
+  const callStyle = outputs.find((path) => path.startsWith(`assets/${PAGE.name}-`) && path.endsWith(".css"));
   for (const { name, template, roots = { [template]: "" } } of pages) {
     const made = (ending) => outputs.find((path) => path.startsWith(`assets/${name}-`) && path.endsWith(ending));
-    const urls = { script: made(".js"), style: made(".css"), icon, manifest, licences };
+    const urls = { script: made(".js"), style: made(".css"), callStyle, icon, manifest, licences };
     const parts = importsOf(outputFiles, `${out}/${urls.script}`);
     const text = await readFile(join(here, "src", template), "utf8");
     for (const [file, root] of Object.entries(roots)) {
