@@ -35,6 +35,7 @@ pub(crate) const PURE: &[&str] = &[
     "state-chat",
     "state-machine",
     "storage-formats",
+    "cluster-health",
     "rooms-whip",
     "live-core",
     "media-subtitles",
