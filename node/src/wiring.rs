@@ -3,7 +3,7 @@
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::Context;
-use cluster_admin::{Process, ReadinessProbe};
+use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe};
 use cluster_raft::{ClusterHandle, Role};
 use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
@@ -54,7 +54,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         () = signals.next() => return Ok(()),
     };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
-    let shared = SharedSettings::new(&config);
+    let shared = SharedSettings::new(&config)?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
     let media =
@@ -80,9 +80,10 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = with_streams(gateway.with_endpoints(library.endpoints()), &live, &services);
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
+    let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
     let routes = metrics
         .router(webhooks.clone(), live.registry())
-        .merge(admin_routes(&config, &shared, &cluster, log, &store, &process)?)
+        .merge(admin_routes(&config, &shared, &cluster, log, &store, &process, probe)?)
         .merge(join.router(shared.keys.clone()))
         .merge(live.routes().merge(library.routes()));
     let server = HttpServer::spawn(gateway.clone(), listener, routes);
@@ -214,8 +215,11 @@ fn admin_routes(
     log: LogClient,
     store: &Store,
     process: &Arc<Process>,
+    probe: MetricsProbe,
 ) -> anyhow::Result<axum::Router> {
+    let warnings = shared.warnings.clone();
     Ok(cluster_admin::router(cluster_admin::Admin {
+        monitor: Monitor::start(probe, process, cluster.clone(), warnings, &config.data),
         recordings_bucket: config.recordings_bucket()?,
         cluster: cluster.clone(),
         log,
@@ -347,6 +351,7 @@ fn gateway_config(
             .collect(),
         reloads: Some(reloads),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
+        brand: shared.brand.clone(),
         rooms: shared.rooms.clone(),
         live: gateway::config::LiveConfig {
             rtmp_port: config.rtmp().port(),

@@ -3,6 +3,7 @@
 //! `cargo xtask pages` builds `web/` into `gateway/pages`, which is embedded. Files with a hash
 //! in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
+mod brand;
 mod docs;
 mod encoding;
 mod page;
@@ -16,13 +17,14 @@ use axum::{
     Router,
     extract::State,
     http::{HeaderMap, HeaderValue, Method, Uri, header},
-    middleware::map_response,
+    middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
     routing::{any, get, post},
 };
 use platform_http::Error;
 use rooms_signal::node_api::Call;
 
+pub use self::brand::{Brand, BrandConfig, BrandError};
 pub(crate) use self::token::own_url;
 use crate::GatewayState;
 
@@ -50,13 +52,21 @@ const PERMISSIONS: &str = "camera=(self), microphone=(self), display-capture=(se
 
 /// Routes of the pages, health answers and tokens of `--dev`.
 pub(crate) fn router(shared: GatewayState) -> Router {
+    let branded = from_fn_with_state(shared.config.brand.clone(), brand::apply);
     let pages = Router::new()
         .route("/", any(index))
         .route("/{*path}", any(asset))
         .merge(docs::router())
+        .layer(branded.clone())
         .layer(map_response(guard));
-    let console = Router::new().route("/console", any(console)).layer(map_response(guard_console));
-    let watch = Router::new().route("/watch/{stream}", any(watch)).layer(map_response(guard_watch));
+    let console = Router::new()
+        .route("/console", any(console))
+        .layer(branded.clone())
+        .layer(map_response(guard_console));
+    let watch = Router::new()
+        .route("/watch/{stream}", any(watch))
+        .layer(branded)
+        .layer(map_response(guard_watch));
     Router::new()
         .route("/healthz", get(healthz))
         .route("/readyz", get(readyz))

@@ -6,6 +6,7 @@ use super::Config;
 
 /// The keys and sections that a reload applies.
 const RELOADABLE: &[&str] = &[
+    "brand",
     "callbacks",
     "chat.limits",
     "chat.secret",

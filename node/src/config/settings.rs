@@ -50,6 +50,9 @@ pub(crate) struct Config {
     /// The grants that an API key may sign, as `name = ["roomJoin", "im"]`. A key that is not
     /// listed may sign all of them, unless it is in `library.separate_keys`.
     pub(crate) key_grants: BTreeMap<String, Vec<String>>,
+    /// The [name, logo and colour](../operating/console.md#name-logo-and-colour) of the pages.
+    /// Give all nodes the same section.
+    pub(crate) brand: gateway::BrandConfig,
     /// The media of [calls](../calls/rooms.md): threads, addresses, codecs and timeouts.
     pub(crate) rtc: Rtc,
     /// [HTTPS](../operating/tls.md) is on if a certificate or domains are given. A reload applies
@@ -213,11 +216,11 @@ pub(crate) struct Chat {
     pub(crate) live_in_calls_disabled: bool,
     /// Whether any account may join a call's live chat without the call's token.
     pub(crate) live_in_calls_open: bool,
-    /// Whether users are kept from calling each other in their conversations. Otherwise any account
-    /// can get tokens for the rooms of its own calls.
+    /// Whether users are kept from calling each other in their conversations. Otherwise any
+    /// account can get tokens for the rooms of its own calls.
     pub(crate) calls_disabled: bool,
-    /// Whether strangers find a user by name who has not chosen otherwise. In development mode they
-    /// always do.
+    /// Whether strangers find a user by name who has not chosen otherwise. In development mode
+    /// they always do.
     pub(crate) findable_by_default: bool,
     /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
     /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
@@ -372,6 +375,7 @@ impl Default for Config {
             key_grants: BTreeMap::new(),
             source: super::Source::default(),
             key_history: KeyHistory::default(),
+            brand: gateway::BrandConfig::default(),
             rtc: Rtc::default(),
             tls: platform_tls::Config::default(),
             turn: sfu_turn::Config::default(),

@@ -152,6 +152,7 @@ metrics! {
         Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
         Counter stoa_gateway_joins_refused_total() "Joins refused for token or state."
         Counter stoa_doors_refused_total() "Changes of a lock, a waiting room or breakout rooms that a limit refused."
+        Counter stoa_gateway_resumes_total() "Attempts to resume a session after its signalling broke."
         Counter stoa_gateway_forwards_total(outcome) "Requests for a session on another node."
         Counter stoa_gateway_whip_refused_total() "WHIP and WHEP sessions refused."
         Counter stoa_gateway_requests_refused_total() "Requests beyond the node's queue."

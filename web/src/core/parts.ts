@@ -2,6 +2,7 @@
 
 import { t } from "../words/common";
 import { PREFIX } from "./base";
+import { brandLogo, brandName } from "./brand";
 import { h, setText, show } from "./dom";
 import { logo } from "./icons";
 import type { Problem } from "./problem";
@@ -9,12 +10,19 @@ import { keepLanguage, type Language, LANGUAGES, language } from "./words";
 
 /** The logo and the name. */
 export function brand(): HTMLElement {
-  return h("a", { class: "brand", attrs: { href: `${PREFIX}/`, "aria-label": t("startPage", { name: "Stoa" }) } }, logo(), h("span", { text: "Stoa" }));
+  const name = brandName();
+  return h("a", { class: "brand", attrs: { href: `${PREFIX}/`, "aria-label": t("startPage", { name }) } }, shownLogo(), h("span", { text: name, attrs: { dir: "auto" } }));
+}
+
+/** The operator's logo, or else ours. */
+function shownLogo(): Element {
+  const src = brandLogo();
+  return src === undefined ? logo() : h("img", { class: "logo", attrs: { src, alt: "" } });
 }
 
 /** The logo where a press must not lead away. */
 export function mark(): HTMLElement {
-  return h("span", { class: "brand", attrs: { "aria-hidden": "true" } }, logo());
+  return h("span", { class: "brand", attrs: { "aria-hidden": "true" } }, shownLogo());
 }
 
 /** Words on one line, and whose they are; empty where that is plain. */
