@@ -28,4 +28,5 @@ pub use context::ServiceContext;
 pub use device_prober::{ConnectedDevice, DeviceProber};
 pub use im_core::config::{Config, Limits, RestLimits};
 pub use mint::Mint;
+pub use password::Hasher;
 pub use password_hash::{PasswordHash, PasswordHashError};
