@@ -20,6 +20,8 @@ export interface CallContext {
   say(text: string): void;
   /** Has the page drawn again soon, which asks every feature anew. */
   redraw(): void;
+  /** Everybody in the call, as last drawn. */
+  people(): Person[];
   /** Opens the People panel. */
   showPeople(): void;
   /** Shows a modal dialog with a heading and a close button, in place of the one that is open. */
@@ -29,9 +31,13 @@ export interface CallContext {
 /** A line of a menu. */
 export interface MenuItem {
   label: string;
-  icon: IconName;
+  icon?: IconName;
   /** Makes the line a switch. */
   checked?: boolean;
+  /** With `checked`: the line is one of several, of which one is chosen. */
+  radio?: boolean;
+  /** The key that does the same. */
+  key?: string;
   /** It cannot be undone. */
   danger?: boolean;
   /** If this rejects, the error is shown as a notice. */
