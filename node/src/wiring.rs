@@ -9,6 +9,7 @@ use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
 use im_server::{Chat, Mint};
 use live_service::LiveService;
+use operators::OperatorService;
 use platform_http::Clock;
 use platform_log::LogClient;
 use platform_tls::Tls;
@@ -78,6 +79,8 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
     let gateway = with_streams(gateway.with_endpoints(library.endpoints()), &live, &services);
+    let operators = OperatorService::start(&config.operators, gateway.state())?;
+    let gateway = gateway.with_operators(operators.clone());
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
@@ -113,7 +116,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     media.stop_sessions.send_replace(true);
     drop(gateway);
     tokio::join!(library.stop_around(live.stop()), services.stop(), server.stop_when_empty(gauges));
-    store.stop().await;
+    tokio::join!(store.stop(), operators.stop());
     webhooks.drain(WEBHOOKS_WITHIN).await;
     media.control.abort();
     shut(&cluster, &shards, media.threads).await

@@ -95,6 +95,9 @@ pub(crate) struct Config {
     /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
     /// of these keys.
     pub(crate) cluster: cluster_join::Settings,
+    /// [Operators](../operating/operators.md) sign in to the console, and a trail records who did
+    /// what. Give all nodes the same section.
+    pub(crate) operators: operators::OperatorsConfig,
     /// Limits of the HTTP port. A reload applies them to new requests and connections.
     pub(crate) limit: Limit,
     /// How long the node waits before it takes a peer for gone. Each timeout is from 1 to 600
@@ -398,6 +401,7 @@ impl Default for Config {
             public_ip: None,
             skip_entries: Vec::new(),
             skip_commands: Vec::new(),
+            operators: operators::OperatorsConfig::default(),
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),
