@@ -30,6 +30,7 @@ export class Attendee {
   }
 
   reads(words) {
+    // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered counts
     const look = (words) => document.body.innerText.replaceAll(/[\u2068\u2069]/g, "").includes(words);
     return until(`${this.identity} to read “${words}”`, () => this.page.evaluate(look, words));
   }
@@ -37,7 +38,7 @@ export class Attendee {
   /** Presses, by keyboard, the control in sight whose name begins so. An open dialog hides all others. */
   async press(label) {
     const focus = (label) => {
-      const nameOf = (control) => control.getAttribute("aria-label") ?? control.innerText.trim();
+      const nameOf = (control) => control.getAttribute("aria-label") ?? control.textContent.trim();
       const controls = [...(document.querySelector("dialog[open]") ?? document).querySelectorAll("button, summary, [role^=menuitem]")];
       const found = controls.find((control) => control.checkVisibility() && !control.matches(":disabled") && nameOf(control).startsWith(label));
       found?.focus();

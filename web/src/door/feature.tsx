@@ -1,4 +1,4 @@
-// What the door adds to the call's menus, header and People panel.
+// Invitations, the lock, the waiting room and breakout rooms, as a feature of the call.
 
 import type { CallContext, Feature, MenuItem } from "../call/features";
 import { Icon } from "../core/preact";
@@ -10,7 +10,7 @@ import { GuestInvite, HostInvite } from "./invite";
 import { DoorState } from "./state";
 import { WaitingList, WaitingNotice } from "./waiting";
 
-export function doorControls(call: CallContext): Feature {
+export function doorFeature(call: CallContext): Feature {
   addStyle(css);
   const state = new DoorState(call);
 
