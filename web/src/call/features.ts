@@ -4,6 +4,7 @@ import type { Room } from "livekit-client";
 import type { ComponentChild } from "preact";
 import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
+import { doorFeature } from "../door/feature";
 import type { Person, Tile } from "./model";
 
 /** What a feature gets of the call. */
@@ -74,4 +75,5 @@ export type StartFeature = (call: CallContext) => Feature;
 
 /** All features, in the order of their lines in the menus. */
 export const FEATURES: StartFeature[] = [
+  doorFeature,
 ];
