@@ -1,7 +1,10 @@
 // What a host decides about a person. The server keeps it, so that it outlasts their reload.
 
 import type { CallContext } from "../call/features";
+import { Refusal } from "../core/api";
 import { tokenRoom } from "../core/token";
+
+const FEATURE_NOT_YET = "5011";
 
 /** A request about the room that the newest token is for. During a move, the room's name may be ahead of it. */
 export function askRoom<T>(call: CallContext, method: string, path: string, body?: object): Promise<T> {
@@ -15,8 +18,14 @@ export async function decide(call: CallContext, identity: string, change: { admi
 }
 
 /** Removes somebody, who cannot come back until a host admits them. */
-export function removeAndBlock(call: CallContext, identity: string): Promise<void> {
-  return decide(call, identity, { admitted: false });
+export async function removeAndBlock(call: CallContext, identity: string): Promise<void> {
+  try {
+    await decide(call, identity, { admitted: false });
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.code !== FEATURE_NOT_YET) throw error;
+    // A cluster that is being upgraded cannot keep anybody out yet, but it can remove them.
+    await call.api().room("RemoveParticipant", { room: call.room.name, identity });
+  }
 }
 
 /** Takes somebody's right to send sound, or gives it back. */
