@@ -16,9 +16,10 @@ const COMPRESSED_BYTES_MIN = 1_000;
 /**
  * A page: its template, its script and its style. `split`: what it may not need is loaded when it does.
  * Pages name their files by relative paths, so that they work under a path prefix; `roots` makes one file of the
- * template for each depth at which it is served.
+ * template for each depth at which it is served. `guests` are scripts that share its parts, and that another page loads:
+ * building the two pages together would cut what they share into many small files, which compress badly.
  */
-const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true };
+const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true, guests: { onair: "src/watch/onair.ts" } };
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", split: true };
 const WATCH = { name: "watch", template: "watch.html", entry: "src/watch/main.ts", style: "src/style/watch-page.css", split: true };
 const EMBED = { name: "embed", template: "embed.html", roots: { "embed.html": "../", "embed-live.html": "../../" }, entry: "src/player/embed.ts", style: "src/style/embed-page.css" };
@@ -92,10 +93,7 @@ async function buildTests() {
 async function buildPages(out, pages, minify) {
   const outdir = join(here, out);
   await rm(outdir, { recursive: true, force: true });
-  // The pages with calls share their parts, such as the SDK.
-  const hasCalls = (page) => [PAGE.name, WATCH.name].includes(page.name);
-  const groups = [pages.filter(hasCalls), ...pages.filter((page) => !hasCalls(page)).map((page) => [page])];
-  const built = await Promise.all(groups.map((group) => buildGroup(out, group, minify)));
+  const built = await Promise.all(pages.map((page) => buildPage(out, page, minify)));
   built.push((await build({ ...shared, ...PLAYER, outdir: out, minify, legalComments: "none", metafile: true })).metafile);
   await build({ ...shared, entryPoints: WORKERS, outdir: out, format: "iife", minify });
   const outputs = built.flatMap((metafile) => Object.keys(metafile.outputs).map((path) => relative(out, path)));
@@ -106,11 +104,12 @@ async function buildPages(out, pages, minify) {
   const manifest = await addAsset(outdir, "page.webmanifest", manifestTemplate.replaceAll("{{icon}}", basename(icon)));
 
   const outputFiles = Object.assign({}, ...built.map((metafile) => metafile.outputs));
-  // The watch page loads it for a viewer who comes into the call.
+  // The watch page loads them for a viewer who comes into the call.
   const callStyle = outputs.find((path) => path.startsWith(`assets/${PAGE.name}-`) && path.endsWith(".css"));
+  const callScript = outputs.find((path) => path.startsWith("assets/onair-"));
   for (const { name, template, roots = { [template]: "" } } of pages) {
     const made = (ending) => outputs.find((path) => path.startsWith(`assets/${name}-`) && path.endsWith(ending));
-    const urls = { script: made(".js"), style: made(".css"), callStyle, icon, manifest, licences };
+    const urls = { script: made(".js"), style: made(".css"), callScript, callStyle, icon, manifest, licences };
     const parts = importsOf(outputFiles, `${out}/${urls.script}`);
     const text = await readFile(join(here, "src", template), "utf8");
     for (const [file, root] of Object.entries(roots)) {
@@ -138,16 +137,16 @@ function checkBudgets(outputs, files) {
   }
 }
 
-async function buildGroup(out, pages, minify) {
+async function buildPage(out, { name, entry, style, split = false, guests = {} }, minify) {
   const { metafile } = await build({
     ...shared,
-    entryPoints: pages.flatMap(({ name, entry, style }) => [{ in: entry, out: name }, { in: style, out: name }]),
+    entryPoints: [[name, entry], [name, style], ...Object.entries(guests)].map(([out, source]) => ({ in: source, out })),
     entryNames: "assets/[name]-[hash]",
     chunkNames: "assets/part-[hash]",
     assetNames: "assets/[name]-[hash]",
     loader: { ".wasm": "file" },
     plugins: [URL_IMPORTS],
-    splitting: pages.some((page) => page.split),
+    splitting: split,
     outdir: out,
     minify,
     legalComments: "none",
