@@ -1,6 +1,7 @@
 // Snapshot of the SDK's room as a view model.
 
 import { ConnectionState, Track, type Participant, type Room, type TrackPublication } from "livekit-client";
+import { homeRoom } from "../core/token";
 import type { Use } from "./devices";
 import { HAND, handPlaces } from "./hands";
 import type { CallModel, Connection, DeviceState, Person, Picture, Tile } from "./model";
@@ -27,7 +28,7 @@ export function snapshot(room: Room, roomName: string, isStarting: (use: Use) =>
   const cameras = everybody.map((participant) => cameraTile(participant, hands.get(participant.identity)));
   const screens = everybody.flatMap((participant) => screenTiles(participant));
   return {
-    room: room.name === "" ? roomName : room.name,
+    room: homeRoom(room.name === "" ? roomName : room.name),
     connection: CONNECTIONS[room.state],
     tiles: [...screens, ...cameras],
     people: everybody.map((participant) => person(participant, hands.get(participant.identity))),

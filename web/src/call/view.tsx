@@ -14,7 +14,6 @@ import { Bar } from "./bar";
 import type { Feature, MenuItem } from "./features";
 import { Grid } from "./grid";
 import { Header } from "./header";
-import { inviteButton } from "./invite";
 import { Keys } from "./keys";
 import type { MenuRequest } from "./menu";
 import type { MenuName, MenuPage } from "./menus";
@@ -50,7 +49,6 @@ export class CallView {
   features: Feature[] = [];
   private readonly logo = mark();
   private readonly grid: Grid;
-  private readonly copyButtons = new Map<string, HTMLElement>();
   private readonly keys: Keys;
   private readonly unwatch = watchDevices(() => void this.refreshDevices());
   private model: CallModel | undefined;
@@ -190,7 +188,7 @@ export class CallView {
 
     return (
       <>
-        <Header logo={this.logo} room={model.room} people={model.people.length} unread={this.unread} panel={this.panel} togglePanel={(panel) => this.togglePanel(panel)} invite={this.invite(model, "header")}>
+        <Header logo={this.logo} room={model.room} people={model.people.length} unread={this.unread} panel={this.panel} togglePanel={(panel) => this.togglePanel(panel)} invite={this.invite("quiet")}>
           {this.all((feature) => feature.mark?.())}
         </Header>
         <main class="call-main">
@@ -229,7 +227,7 @@ export class CallView {
           {isEmpty && (
             <div class="alone">
               <p>{t("alone")}</p>
-              {this.invite(model, "stage")}
+              {this.invite("primary")}
             </div>
           )}
           <Mount element={this.reactions.element} />
@@ -269,7 +267,7 @@ export class CallView {
             <later.People people={model.people} openMenu={({ identity, name }, button) => this.openTileMenu(`${identity}/camera`, name, button)}>
               {this.all((feature) => feature.people?.())}
             </later.People>
-            {this.invite(model, "panel")}
+            {this.invite("quiet")}
           </div>
         )}
         <Mount element={this.chat.element} hidden={panel !== "chat"} />
@@ -278,14 +276,9 @@ export class CallView {
     );
   }
 
-  private invite(model: CallModel, place: "header" | "stage" | "panel"): JSX.Element {
-    const look = place === "stage" ? "primary" : "quiet";
+  private invite(look: "primary" | "quiet"): JSX.Element | undefined {
     const inviting = this.features.find((feature) => feature.invite !== undefined);
-    if (inviting === undefined) {
-      const button = this.copyButtons.get(place) ?? inviteButton(model.room, look);
-      this.copyButtons.set(place, button);
-      return <Mount element={button} />;
-    }
+    if (inviting === undefined) return undefined;
 
     return (
       <button type="button" class={look} aria-label={t("invite")} title={t("invite")} onClick={() => inviting.invite?.()}>

@@ -50,6 +50,13 @@ export class LiveControls implements Feature {
     this.nextLook ??= setTimeout(look, Math.max(0, this.lookedAt + LOOK_PAUSE_MS - performance.now()));
   }
 
+  /** One is in another room now. A recording of the last one has not stopped for that. */
+  moved(): void {
+    this.wasRecording = false;
+    this.isNews = false;
+    this.changed();
+  }
+
   /** Something between viewers and hosts. */
   hear(signal: Signal): void {
     this.requests.take(signal);

@@ -3,11 +3,11 @@
 import { Track } from "livekit-client";
 import type { JSX } from "preact";
 import { Refusal } from "../../core/api";
+import { removeAndBlock, setMutedByHost } from "../../door/hosts";
 import { t } from "../../words/meeting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import { HAND } from "../hands";
 import type { Person } from "../model";
-import { removeAndBlock, setMutedByHost } from "./moderation";
 import { ask } from "./question";
 
 /** How many people are dealt with at once when it is done to all. */

@@ -51,7 +51,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   room.on(RoomEvent.Moved, () => {
     chat.close();
     chat = joinChat();
-    live.changed();
+    live.moved();
   });
 
   room.on(RoomEvent.DataReceived, (payload, sender, _kind, topic) => {
