@@ -2,6 +2,7 @@
 
 import type { Room } from "livekit-client";
 import type { ComponentChild } from "preact";
+import { boardFeature } from "../board/feature";
 import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
 import { doorFeature } from "../door/feature";
@@ -75,5 +76,6 @@ export type StartFeature = (call: CallContext) => Feature;
 
 /** All features, in the order of their lines in the menus. */
 export const FEATURES: StartFeature[] = [
+  boardFeature,
   doorFeature,
 ];
