@@ -117,7 +117,7 @@ scenario("the API, the webhook and the console tell whose link lost a fifth of i
 });
 
 scenario("calls are found page by page by those who may, outlast a restart, and go with their retention", {}, async ({ later }) => {
-  const node = await StoaNode.start({ config: "history.retention_days = 30" });
+  const node = await StoaNode.start({ config: "history.retention_days = 30", env: { STOA_DRAIN_S: "0" } });
   later({ log: node.log, close: () => node.stop() });
   for (const [room, ...identities] of [["maths", "teacher", "pupil"], ["music", "pupil"], ["maths", "teacher"]]) {
     for (const identity of identities) await enter(node, room, identity, later);
@@ -155,13 +155,20 @@ scenario("calls are found page by page by those who may, outlast a restart, and 
     assert.match(JSON.stringify((await rest(node, "GET", `/history/calls${path}`, { token: bearer })).body), expected);
   }
 
+  await enter(node, "sport", "teacher", later);
+  await node.end("SIGTERM");
+  await node.spawn();
+  await until("the session to have ended", async () => (await latestCall(node, "sport")).sessions[0].leftAt);
+  assert.deepEqual(reasons(await latestCall(node, "sport")), ["teacher node_stopped"]);
+  await roomService(node).deleteRoom("sport");
+
   const reload = async (config) => {
     writeFileSync(join(node.data, "stoa.toml"), config);
     assert.deepEqual((await ok(node, "POST", "/config/reload", { token: operatorToken() })).restartRequired, []);
   };
   await reload("history.sessions_max = 1");
-  await until("three sessions to give way", async () => /^stoa_history_sessions_evicted_total 3$/m.test(await (await fetch(`${node.http}/metrics`)).text()));
-  assert.deepEqual(await rooms(""), ["maths"]);
+  await until("four sessions to give way", async () => /^stoa_history_sessions_evicted_total 4$/m.test(await (await fetch(`${node.http}/metrics`)).text()));
+  assert.deepEqual(await rooms(""), ["sport"]);
   await reload("history.retention_days = 0");
   await until("the history to be deleted", async () => (await rooms("")) === undefined);
 });

@@ -1,4 +1,5 @@
-//! Endpoints of the history of calls: `/v1/history/calls`.
+//! Endpoints of the history of calls: `/v1/history/calls`. They also answer without a majority,
+//! which is when operators look.
 
 use axum::{Json, extract::State};
 use im_core::wire::pb;
@@ -70,7 +71,7 @@ async fn list_calls(
     }
     let filter = CallFilter { room: own_room.or(room), identity };
 
-    api.log.linearizable().await?;
+    api.log.try_catch_up().await;
     let read = api.log.read(move |rows| {
         (call_history::calls(rows, &filter, after, limit), call_history::settings(rows))
     });
@@ -144,7 +145,7 @@ async fn read_call<T: Send + 'static>(
     id: String,
     look: impl FnOnce(&dyn View, &Call) -> Option<T> + Send + 'static,
 ) -> Result<Json<T>, Error> {
-    api.log.linearizable().await?;
+    api.log.try_catch_up().await;
     let found = api.log.read(move |rows| {
         let call = call_history::call(rows, &id)?;
         let is_permitted = own_room.is_none_or(|room| room == call.room);

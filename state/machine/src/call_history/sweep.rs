@@ -1,6 +1,7 @@
 //! What the leader's timer brings about: verdicts on nodes, webhooks, and the end of retention.
 
 use alloc::{collections::BTreeSet, vec};
+use core::time::Duration;
 
 use proto::{id::NodeId, level::Level, store::View, time::LogTime};
 
@@ -17,6 +18,11 @@ use crate::{Tick, Transaction};
 const SESSIONS_MAX: usize = 256;
 /// Webhooks that one command writes at most. As many rooms close in one tick.
 const SUMMARIES_MAX: usize = 64;
+
+/// Sessions may outlast their retention by this much, so that one command removes many.
+const OVERDUE_MAX: Duration = Duration::from_mins(10);
+/// For the same reason they may exceed their limit by one in so many.
+const EXCESS_PART: u32 = 100;
 
 /// Why a session is removed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +44,7 @@ pub(super) fn due(tick: &Tick<'_>) -> Option<Command> {
     let is_due = !lost_nodes.is_empty()
         || suspects.first().is_some_and(|suspect| suspect.until <= tick.now)
         || SUMMARIES.list(tick.rows, &[], 1).first().is_some_and(|(at, _)| *at <= tick.now)
-        || next_removal(tick.rows, tick.now).is_some();
+        || is_removal_due(tick.rows, tick.now);
     is_due.then_some(Command::Sweep { lost_nodes })
 }
 
@@ -81,12 +87,21 @@ fn send_summaries(tx: &mut Transaction<'_>) {
     }
 }
 
+fn is_removal_due(view: &dyn View, now: LogTime) -> bool {
+    let Some((ended_at, _)) = ENDED.list(view, &[], 1).pop() else { return false };
+    let rows::Head { settings, sessions, .. } = rows::head(view);
+
+    !settings.is_enabled()
+        || ended_at + settings.retention() + OVERDUE_MAX <= now
+        || sessions.saturating_sub(settings.sessions_max) > settings.sessions_max / EXCESS_PART
+}
+
 /// The session that ended first, if it is no longer to be kept.
 fn next_removal(view: &dyn View, now: LogTime) -> Option<(SessionKey, Removal)> {
     let (ended_at, session) = ENDED.list(view, &[], 1).pop()?;
     let head = rows::head(view);
 
-    if ended_at + head.settings.retention() <= now {
+    if !head.settings.is_enabled() || ended_at + head.settings.retention() <= now {
         return Some((session, Removal::Expiry));
     }
     (head.sessions > head.settings.sessions_max).then_some((session, Removal::Limit))

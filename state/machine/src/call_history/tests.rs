@@ -176,14 +176,14 @@ fn retention_counts_for_each_session_and_leaves_no_row_behind() {
     report(&mut replica, "pupil", false, vec![sample(0, 0)]);
     leave(&mut replica, "hall", "pupil", LeaveReason::ClientInitiated);
 
-    replica.at = LogTime(0) + DAY * 6;
-    assert_eq!(replica.tick(&[1]), 0);
     replica.at = LogTime(0) + DAY * 7;
+    assert_eq!(replica.tick(&[1]), 0);
+    replica.at = LogTime(0) + DAY * 8;
     replica.tick(&[1]);
     assert_eq!(story(&replica), ["teacher present []"]);
 
     replica.room("hall", Action::Close).unwrap();
-    replica.at = LogTime(0) + DAY * 14;
+    replica.at = LogTime(0) + DAY * 16;
     replica.tick(&[1]);
     assert_eq!((row_count(&replica), replica.tick(&[1])), (1, 0), "only the head stays");
 }

@@ -36,7 +36,7 @@ export const words: Translation<typeof en> = {
   foundDownLoss: "فُقد {share} من الحزم الواردة إلى {name} بين {from} و{to}.",
   foundDelay: "بلغ زمن الذهاب والإياب لدى {name} {delay} بين {from} و{to}.",
   foundFreeze: "تجمّد الفيديو لدى {name} لمدة {duration} بين {from} و{to}.",
-  foundNodeLost: "تعطلت العقدة {node} أو انقطعت قبيل {from}، فانقطع الاتصال لدى {name}.",
+  foundNodeLost: "تعطلت العقدة {node} أو انقطعت، ولوحظ ذلك عند {from}. انقطع الاتصال لدى {name}.",
   foundBack: "انقطع اتصال {name} عند {from} وعاد عند {to}.",
   foundGone: "انقطع اتصال {name} عند {from} ولم يعد.",
   foundNeverConnected: "لم يُنشأ اتصال وسائط لدى {name} وقُطع عند {from}. السبب المعتاد جدار حماية.",

@@ -36,7 +36,7 @@ export const words: Translation<typeof en> = {
   foundDownLoss: "{name} verlor von {from} bis {to} beim Empfangen {share} der Pakete.",
   foundDelay: "{name} hatte von {from} bis {to} eine Umlaufzeit von {delay}.",
   foundFreeze: "{name} sah zwischen {from} und {to} für {duration} ein Standbild.",
-  foundNodeLost: "Knoten {node} fiel kurz vor {from} aus oder wurde abgeschnitten. Betroffen: {name}.",
+  foundNodeLost: "Knoten {node} fiel aus oder wurde abgeschnitten; bemerkt wurde das um {from}. Betroffen: {name}.",
   foundBack: "{name} verlor um {from} die Verbindung und war um {to} zurück.",
   foundGone: "{name} verlor um {from} die Verbindung und kam nicht zurück.",
   foundNeverConnected: "{name} bekam keine Medienverbindung und wurde um {from} getrennt. Meist liegt das an einer Firewall.",

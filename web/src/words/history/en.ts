@@ -33,7 +33,7 @@ export const en = {
   foundDownLoss: "{name} lost {share} of the incoming packets from {from} to {to}.",
   foundDelay: "{name} had a round trip of {delay} from {from} to {to}.",
   foundFreeze: "{name} saw frozen video for {duration} between {from} and {to}.",
-  foundNodeLost: "Node {node} died or was cut off shortly before {from}. That interrupted {name}.",
+  foundNodeLost: "Node {node} died or was cut off, which was noticed at {from}. That interrupted {name}.",
   foundBack: "{name} lost the connection at {from} and was back at {to}.",
   foundGone: "{name} lost the connection at {from} and did not come back.",
   foundNeverConnected: "{name} had no media connection and was dropped at {from}. A firewall is the usual cause.",

@@ -36,7 +36,7 @@ export const words: Translation<typeof en> = {
   foundDownLoss: "{name} perdió el {share} de los paquetes entrantes entre las {from} y las {to}.",
   foundDelay: "{name} tuvo un tiempo de ida y vuelta de {delay} entre las {from} y las {to}.",
   foundFreeze: "{name} vio el vídeo congelado durante {duration} entre las {from} y las {to}.",
-  foundNodeLost: "El nodo {node} cayó o quedó aislado poco antes de las {from}. Eso interrumpió a {name}.",
+  foundNodeLost: "El nodo {node} cayó o quedó aislado, lo que se detectó a las {from}. Eso interrumpió a {name}.",
   foundBack: "{name} perdió la conexión a las {from} y volvió a las {to}.",
   foundGone: "{name} perdió la conexión a las {from} y no volvió.",
   foundNeverConnected: "{name} no logró una conexión de medios y se desconectó a las {from}. La causa habitual es un cortafuegos.",

@@ -36,7 +36,7 @@ export const words: Translation<typeof en> = {
   foundDownLoss: "{name} 在 {from} 至 {to} 期间接收的数据包丢失了 {share}。",
   foundDelay: "{name} 在 {from} 至 {to} 期间的往返时延为 {delay}。",
   foundFreeze: "{name} 在 {from} 至 {to} 期间看到的画面卡顿了 {duration}。",
-  foundNodeLost: "节点 {node} 在 {from} 前不久宕机或失联，{name} 的通话因此中断。",
+  foundNodeLost: "节点 {node} 宕机或失联（发现于 {from}），{name} 的通话因此中断。",
   foundBack: "{name} 在 {from} 断线，并于 {to} 重新加入。",
   foundGone: "{name} 在 {from} 断线，之后没有再加入。",
   foundNeverConnected: "{name} 未能建立媒体连接，于 {from} 被断开。通常是防火墙所致。",
