@@ -184,6 +184,21 @@ scenario("only hosts move people between breakout rooms, and they stay hosts the
   assert.equal((await manage(node, room, "GET", "breakouts")).rooms, undefined);
 });
 
+scenario("a host who is removed in a breakout room cannot come back with another token of the meeting", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const { identity, token } = await linkBearer(room, await inviteLink(node, room, "host"), "assistant")(node);
+  const assistant = await enter(node, token, later);
+  const { rooms: [red, blue] } = await manage(node, room, "PUT", "breakouts", { titles: ["Red", "Blue"] });
+  for (const destination of [red, blue]) await manage(node, room, "PUT", `breakouts/participants/${identity}`, { room: destination.room });
+  const redToken = (await assistant.told("roomMoved", (moved) => moved.room.name === red.room)).value.token;
+
+  await manage(node, room, "PATCH", `visitors/${identity}`, { admitted: false });
+  assert.deepEqual(await namesIn(node, blue.room), []);
+  assert.deepEqual([await refusal(node, token), await refusal(node, redToken)], ["TokenExpired", "AdmissionDenied"]);
+  const back = await rest(node, "PATCH", `/rooms/${red.room}/visitors/${identity}`, { token: redToken, body: { admitted: true } });
+  assert.equal(back.body.name, "AdmissionDenied");
+});
+
 scenario("an admission holds on every node, and after the death of the one that gave it", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3));
   const [first, second, third] = cluster.all;

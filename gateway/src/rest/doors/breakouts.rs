@@ -15,7 +15,7 @@ use proto::{
 use rooms_signal::node_api::Call;
 use state_machine::doors::{self, Action, BREAKOUTS_MAX, Breakout, Door};
 
-use super::{call_unless_gone, door_of, person};
+use super::{call_unless_gone, door_of, person, require_host};
 use crate::{GatewayState, rest::request::RestRequest};
 
 /// Moves that are under way at once. More could fill the queue of the node's requests.
@@ -67,7 +67,7 @@ async fn open(
     PathParameters(room): PathParameters<RoomName>,
     request: RestRequest,
 ) -> Result<Json<pb::Breakouts>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     let pb::BreakoutsSpec { titles } = request.body()?;
     if titles.len() > BREAKOUTS_MAX {
         return Err(Error::TooMany { what: "titles", limit: BREAKOUTS_MAX });
@@ -93,6 +93,7 @@ async fn assign(
     api.log.linearizable().await?;
     let door = door_of(&api, &room);
     if caller.grant.room_admin {
+        require_host(&api, caller, &room).await?;
         let action =
             Action::Assign { identity: identity.clone(), destination: destination.clone() };
         api.change_door(&room, action).await?;
@@ -114,7 +115,7 @@ async fn close(
     PathParameters(room): PathParameters<RoomName>,
     request: RestRequest,
 ) -> Result<Json<pb::Done>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     api.log.linearizable().await?;
     let door = door_of(&api, &room);
 

@@ -32,7 +32,7 @@ use state_machine::{
 };
 use tokio::time::Instant;
 
-use super::door_of;
+use super::{door_of, require_host};
 use crate::{GatewayState, api::door::passes_as_host, rest::request::RestRequest, web::own_url};
 
 /// A shorter secret could be guessed.
@@ -69,7 +69,7 @@ async fn create(
     request: RestRequest,
 ) -> Result<Json<pb::InviteLink>, Error> {
     let caller = &request.caller;
-    caller.require_room_admin(&room)?;
+    require_host(&api, caller, &room).await?;
     // Otherwise the link would fail only in the hands of a guest.
     api.keys.require_grant(&caller.key, KeyGrant::RoomJoin)?;
     check_name("the room's name", room.as_str())?;
@@ -99,7 +99,7 @@ async fn revoke(
     PathParameters((room, role)): PathParameters<(RoomName, String)>,
     request: RestRequest,
 ) -> Result<Json<pb::Done>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     let role = role_named(&role)?;
 
     api.log.linearizable().await?;

@@ -7,15 +7,22 @@ mod links;
 use axum::{Json, extract::State};
 use im_core::wire::pb;
 use platform_http::{
-    Error,
+    Caller, Error,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
+    room::{
+        self, Participant,
+        command::{Action as RoomAction, RevokedTokens},
+    },
 };
 use rooms_signal::node_api::Call;
-use state_machine::doors::{self, Action, Admission, Door};
+use state_machine::{
+    doors::{self, Action, Admission, Door, Verdict},
+    rooms::Rooms,
+};
 
 use super::request::RestRequest;
 use crate::GatewayState;
@@ -52,7 +59,7 @@ async fn show(
     PathParameters(room): PathParameters<RoomName>,
     request: RestRequest,
 ) -> Result<Json<pb::RoomDoor>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     api.log.linearizable().await?;
     describe(&api, &room).await
 }
@@ -62,7 +69,7 @@ async fn change(
     PathParameters(room): PathParameters<RoomName>,
     request: RestRequest,
 ) -> Result<Json<pb::RoomDoor>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     let pb::DoorChange { locked, waiting_room } = request.body()?;
     if locked.is_none() && waiting_room.is_none() {
         return Err(Error::Malformed("locked or waitingRoom is expected"));
@@ -77,7 +84,7 @@ async fn decide(
     PathParameters((room, identity)): PathParameters<(RoomName, Identity)>,
     request: RestRequest,
 ) -> Result<Json<pb::Done>, Error> {
-    request.caller.require_room_admin(&room)?;
+    require_host(&api, &request.caller, &room).await?;
     let pb::VisitorChange { admitted, muted } = request.body()?;
     if admitted.is_none() && muted.is_none() {
         return Err(Error::Malformed("admitted or muted is expected"));
@@ -92,6 +99,7 @@ async fn decide(
         return Ok(Json(pb::Done {}));
     };
     let room = room.clone();
+    let is_in_breakout = room != door.room;
     let call = match (admitted, muted) {
         (Some(false), _) => Call::RemoveParticipant { room, identity, revoke_before_s: None },
         (_, Some(muted)) => {
@@ -108,7 +116,37 @@ async fn decide(
         (_, None) => return Ok(Json(pb::Done {})),
     };
     call_unless_gone(&api, call).await?;
+    if is_in_breakout && admitted == Some(false) {
+        revoke_for_main_room(&api, &door, participant).await?;
+    }
     Ok(Json(pb::Done {}))
+}
+
+/// A host who was removed may still have a token for another room of the meeting.
+async fn require_host(api: &GatewayState, caller: &Caller, room: &RoomName) -> Result<(), Error> {
+    caller.require_room_admin(room)?;
+    let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
+        return Ok(());
+    };
+    match api.standing(room, identity, true).await?.verdict {
+        Verdict::Denied | Verdict::Removed => {
+            Err(Error::Refused(ErrorCode::AdmissionDenied.into()))
+        }
+        Verdict::Enter | Verdict::Wait { .. } | Verdict::Locked => Ok(()),
+    }
+}
+
+/// A removal from a breakout room leaves the tokens with which somebody came into the main room.
+async fn revoke_for_main_room(
+    api: &GatewayState,
+    door: &Door,
+    participant: &Participant,
+) -> Result<(), Error> {
+    // Log time, by which the move is stamped, can be ahead of the clock.
+    let moved_at_s = participant.joined_at.min(api.clock.now()).as_secs();
+    let tokens = RevokedTokens { issued_before_s: moved_at_s + 1, undated_until_s: 0 };
+    let action = RoomAction::Revoke { identity: participant.identity.clone(), tokens };
+    api.submit::<Rooms>(&room::Command { room: door.room.clone(), action }).await
 }
 
 async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDoor>, Error> {
