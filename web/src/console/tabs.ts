@@ -20,6 +20,7 @@ export interface Tab {
 export const TABS: Tab[] = [
   { name: "overview", title: () => t("tabOverview"), hasRange: true, load: async () => OverviewTab },
   { name: "rooms", title: () => t("tabRooms"), load: async () => legacy((await import("./rooms")).RoomsView) },
+  { name: "history", title: () => t("tabHistory"), load: async () => (await import("./calls/tab")).HistoryTab },
   { name: "agents", title: () => t("tabAgents"), load: async () => legacy((await import("./agents")).AgentsView) },
   { name: "live", title: () => t("tabLive"), load: async () => legacy((await import("./streams")).StreamsView) },
   { name: "library", title: () => t("tabLibrary"), load: async () => legacy((await import("./library")).LibraryView) },
