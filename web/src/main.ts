@@ -1,6 +1,7 @@
 // Entry point and router: join page, call, end page or messages. The larger parts are loaded lazily.
 
 import type { Room } from "livekit-client";
+import { brandName } from "./core/brand";
 import { h } from "./core/dom";
 import { parseOptions } from "./core/options";
 import { problemBox, showProblem } from "./core/parts";
@@ -106,7 +107,7 @@ function showJoin(): void {
       view.discard();
     },
   };
-  document.title = "Stoa";
+  document.title = brandName();
   mount(view.element, "join");
   if (options.join) {
     options.join = false;
