@@ -89,7 +89,7 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
       </nav>
       <main class="console-main">
         <ProblemBox problem={problem === undefined ? undefined : problemOf(problem)} />
-        {tab?.hasRange && <RangePicker range={range} choose={setRange} />}
+        {(tab?.hasRange === "below" ? rest.length > 0 : tab?.hasRange) && <RangePicker range={range} choose={setRange} />}
         {tab && <LoadedTab key={tab.name} tab={tab} api={api} say={say} path={decoded(rest.join("/"))} range={range} />}
       </main>
       <Drawn make={footer} />

@@ -11,7 +11,7 @@ import { HOUR_MS, rangeText, readRange } from "../console/kit/range";
 import { matches, nextOrder, sorted } from "../console/kit/rows";
 import { trace } from "../console/kit/trace";
 import { readLinks } from "../console/links";
-import { rowsFrom } from "../console/search";
+import { rowsFrom } from "../console/kit/search";
 
 const members = [1, 2, 3].map((node) => ({ node, address: `10.0.0.${node}:7890`, http: `http://10.0.0.${node}:7880`, role: "voter", leads: false, linked: false }));
 const status = (node: number, more: Partial<Status>): Status => ({ node, leader: 1, term: 5, last: 100, applied: 100, logBytes: 1, storeBytes: 1, nodes: members, ...more });

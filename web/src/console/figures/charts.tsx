@@ -33,7 +33,7 @@ export function FigureCharts({ api, say, range, measures }: TabProps & { measure
     return figures;
   };
   const [all] = usePolled(load, [path], say, EVERY_MS);
-  if (all === undefined) return <p class="about">{t("loading")}</p>;
+  if (all === undefined) return <p class="about loading">{t("loading")}</p>;
 
   const chart = ({ name, title, hint, together, format }: Measure) => {
     const value = latest(all, name, together);

@@ -1,6 +1,6 @@
 // Buttons, forms and marks of the console's tabs.
 
-import type { ComponentChildren, JSX, TargetedSubmitEvent } from "preact";
+import type { ComponentChildren, JSX, Ref, TargetedSubmitEvent } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Say } from "./tab";
 
@@ -15,10 +15,12 @@ interface ActionProps {
   question?: string;
   /** Its accessible name, where the text alone does not say what it acts on. */
   label?: string;
+  /** What it acts on, for screen readers. */
+  about?: string;
 }
 
 /** A button that runs `work`, once at a time, and reports the outcome through `say`. */
-export function Action({ text, work, say, question, label }: ActionProps): JSX.Element {
+export function Action({ text, work, say, question, label, about }: ActionProps): JSX.Element {
   const [isAsking, setAsking] = useState(false);
   const [isBusy, run] = useWork(say);
   useEffect(() => {
@@ -33,7 +35,7 @@ export function Action({ text, work, say, question, label }: ActionProps): JSX.E
   };
   // Not `disabled`: that would take the focus away.
   return (
-    <button type="button" class={isAsking ? "quiet small sure" : "quiet small"} aria-label={isAsking ? undefined : label} aria-disabled={isBusy} onClick={press}>
+    <button type="button" class={isAsking ? "quiet small sure" : "quiet small"} aria-label={isAsking ? undefined : label} aria-description={about} aria-disabled={isBusy} onClick={press}>
       {isAsking ? question : text}
     </button>
   );
@@ -46,10 +48,15 @@ interface FormProps {
   work: (value: (name: string) => string, form: HTMLFormElement) => unknown;
   say: Say;
   children: ComponentChildren;
+  /** Stands behind the button. */
+  after?: ComponentChildren;
+  /** The fields stand below each other. */
+  isUpright?: boolean;
+  formRef?: Ref<HTMLFormElement>;
 }
 
 /** Fields in a row, with a button that runs `work` and reports the outcome through `say`. */
-export function Form({ action, work, say, children }: FormProps): JSX.Element {
+export function Form({ action, work, say, children, after, isUpright, formRef }: FormProps): JSX.Element {
   const [isBusy, run] = useWork(say);
   const submit = (event: TargetedSubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
@@ -59,9 +66,10 @@ export function Form({ action, work, say, children }: FormProps): JSX.Element {
   };
 
   return (
-    <form class="row-form" aria-label={action} onSubmit={submit}>
+    <form ref={formRef} class={isUpright ? "row-form upright" : "row-form"} aria-label={action} onSubmit={submit}>
       {children}
       <button type="submit" class="quiet" aria-disabled={isBusy}>{action}</button>
+      {after}
     </form>
   );
 }
@@ -77,9 +85,9 @@ export function Field({ label, children }: { label: string; children: ComponentC
   );
 }
 
-/** The options of a `select`, from their values and texts. */
-export function options(choices: [value: string, text: string][]): JSX.Element[] {
-  return choices.map(([value, text]) => <option key={value} value={value}>{text}</option>);
+/** The options of a `select`, from their values and texts. The one with the value `first` is chosen at first. */
+export function options(choices: [value: string, text: string][], first?: string): JSX.Element[] {
+  return choices.map(([value, text]) => <option key={value} value={value} selected={value === first}>{text}</option>);
 }
 
 /** How a state is coloured. */

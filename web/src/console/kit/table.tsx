@@ -69,7 +69,7 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, finds = true }
             ))}
             {shown.length === 0 && (
               <tr>
-                <td class="none" colSpan={columns.length}>{instead}</td>
+                <td class={rows === undefined ? "none loading" : "none"} colSpan={columns.length}>{instead}</td>
               </tr>
             )}
           </tbody>

@@ -34,7 +34,6 @@ export const words: Translation<typeof en> = {
   nothingFound: "لم يُعثر على شيء.",
   sortBy: "الترتيب حسب {column}",
   actions: "الإجراءات",
-  more: "المزيد",
   top: "الأعلى {value}",
   range: "المدة الزمنية",
   lastMinutes: { one: "آخر دقيقة", two: "آخر دقيقتين", few: "آخر {count} دقائق", many: "آخر {count} دقيقة", other: "آخر {count} دقيقة" },

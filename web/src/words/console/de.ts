@@ -34,7 +34,6 @@ export const words: Translation<typeof en> = {
   nothingFound: "Nichts gefunden.",
   sortBy: "Sortieren nach {column}",
   actions: "Aktionen",
-  more: "Mehr",
   top: "max. {value}",
   range: "Zeitraum",
   lastMinutes: { one: "Letzte Minute", other: "Letzte {count} Minuten" },

@@ -31,7 +31,6 @@ export const en = {
   nothingFound: "Nothing was found.",
   sortBy: "Sort by {column}",
   actions: "Actions",
-  more: "More",
   top: "top {value}",
   range: "Range of time",
   lastMinutes: { one: "Last minute", other: "Last {count} minutes" },

@@ -34,7 +34,6 @@ export const words: Translation<typeof en> = {
   nothingFound: "No se encontró nada.",
   sortBy: "Ordenar por {column}",
   actions: "Acciones",
-  more: "Más",
   top: "máx. {value}",
   range: "Periodo",
   lastMinutes: { one: "Último minuto", other: "Últimos {count} minutos" },

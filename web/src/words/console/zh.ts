@@ -34,7 +34,6 @@ export const words: Translation<typeof en> = {
   nothingFound: "未找到任何内容。",
   sortBy: "按{column}排序",
   actions: "操作",
-  more: "更多",
   top: "最高 {value}",
   range: "时间范围",
   lastMinutes: { other: "最近 {count} 分钟" },
