@@ -32,4 +32,6 @@ export const TABS: Tab[] = [
   { name: "callbacks", title: () => t("tabCallbacks"), load: async () => (await import("./callbacks")).CallbacksTab },
   { name: "sms", title: () => t("tabSms"), load: async () => (await import("./sms")).SmsTab },
   { name: "nodes", title: () => t("tabNodes"), hasRange: true, load: async () => (await import("./nodes")).NodesTab },
+  { name: "operators", title: () => t("tabOperators"), load: async () => (await import("./operators/tab")).OperatorsTab },
+  { name: "trail", title: () => t("tabTrail"), load: async () => (await import("./operators/trail-tab")).TrailTab },
 ];

@@ -133,5 +133,5 @@ function decoded(path: string): string {
 function isAboutToken(problem: unknown): boolean {
   if (!(problem instanceof Refusal) || problem.status !== 401) return false;
   const code = Number(problem.code);
-  return code >= 1001 && code <= 1005;
+  return (code >= 1001 && code <= 1005) || code === 1020;
 }
