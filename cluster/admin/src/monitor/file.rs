@@ -12,13 +12,22 @@ use cluster_health::figures::{History, Sample};
 
 /// After this many new lines, the file is written anew without what has been folded or dropped.
 const APPENDED_MAX: usize = 360;
+/// After a failure, so many samples pass before the disk is tried again.
+const SKIPPED_MAX: usize = 60;
 
 /// The file `figures.jsonl` in the data folder.
 #[derive(Debug)]
 pub(super) struct FiguresFile {
     path: PathBuf,
-    /// Lines since the file was last written whole; `None` while its end may be torn.
-    appended: Option<usize>,
+    state: State,
+}
+
+/// Unless the file is sound, its end may be torn, and the next write replaces it.
+#[derive(Clone, Copy, Debug)]
+enum State {
+    Found,
+    Sound { appended: usize },
+    Failed { skipped: usize },
 }
 
 impl FiguresFile {
@@ -32,7 +41,7 @@ impl FiguresFile {
                 history.push(sample);
             }
         }
-        (Self { path, appended: None }, history)
+        (Self { path, state: State::Found }, history)
     }
 
     /// Keeps the newest sample. `all` gives the whole history, which includes it.
@@ -41,18 +50,28 @@ impl FiguresFile {
         newest: &Sample,
         all: impl FnOnce() -> Vec<Sample>,
     ) -> io::Result<()> {
-        if let Some(appended) = self.appended.take().filter(|count| *count < APPENDED_MAX) {
-            File::options().append(true).open(&self.path)?.write_all(&lines(&[*newest])?)?;
-            self.appended = Some(appended + 1);
-            return Ok(());
-        }
+        let (written, next) = match self.state {
+            State::Failed { skipped } if skipped < SKIPPED_MAX => {
+                (Ok(()), State::Failed { skipped: skipped + 1 })
+            }
+            State::Sound { appended } if appended < APPENDED_MAX => {
+                (self.append(newest), State::Sound { appended: appended + 1 })
+            }
+            _ => (self.replace(&all()), State::Sound { appended: 0 }),
+        };
+        self.state = if written.is_ok() { next } else { State::Failed { skipped: 0 } };
+        written
+    }
 
+    fn append(&self, sample: &Sample) -> io::Result<()> {
+        File::options().append(true).open(&self.path)?.write_all(&lines(&[*sample])?)
+    }
+
+    fn replace(&self, samples: &[Sample]) -> io::Result<()> {
         let draft = self.path.with_extension("new");
         let replaced =
-            fs::write(&draft, lines(&all())?).and_then(|()| fs::rename(&draft, &self.path));
-        if replaced.is_ok() {
-            self.appended = Some(0);
-        } else {
+            fs::write(&draft, lines(samples)?).and_then(|()| fs::rename(&draft, &self.path));
+        if replaced.is_err() {
             // On a full disk, the log needs the room more.
             let _was_not_made = fs::remove_file(&draft);
         }

@@ -1,6 +1,6 @@
 //! `GET /v1/health` and `GET /v1/figures`. The node that is asked gathers both from all members.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use axum::{
     Json,
@@ -17,9 +17,13 @@ use proto::{
     error::{ErrorCode, Retry},
     id::NodeId,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::IgnoredAny};
+use tokio::time::timeout;
 
 use crate::{Admin, routes::refused};
+
+/// A frozen node delays each step of the count, and the verdict is most needed then.
+const COUNTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// How the cluster is doing, as one node sees it.
 #[derive(Debug, Serialize)]
@@ -51,6 +55,9 @@ pub(crate) struct FiguresQuery {
     to: Option<u64>,
     seconds: Option<u64>,
     step: Option<u64>,
+    /// Every route takes the token here too.
+    #[serde(rename = "access_token")]
+    _token: Option<IgnoredAny>,
 }
 
 /// The figures of every member.
@@ -73,7 +80,12 @@ struct NodeFigures {
 pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
     let ids = admin.cluster.members();
     let asked = join_all(ids.iter().map(|node| admin.process.vitals_of(*node)));
-    let (answers, (objects, notices)) = tokio::join!(asked, objects_and_notices(&admin));
+    // A task of its own finishes a slow count, which the next request then finds done.
+    let counting = tokio::spawn(objects_and_notices(Arc::clone(&admin)));
+    let (answers, counted) = tokio::join!(asked, timeout(COUNTED_WITHIN, counting));
+    let (objects, notices) = counted.ok().and_then(Result::ok).unwrap_or_else(|| {
+        (Objects::default(), vec!["The stored objects could not be counted in time.".to_owned()])
+    });
     let mut vitals: BTreeMap<NodeId, _> = ids.into_iter().zip(answers).collect();
 
     let status = admin.cluster.status();
@@ -111,7 +123,7 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
 
 /// The state of the stored objects, and the warnings of `GET /v1/nodes` that the verdict does not
 /// find by itself.
-async fn objects_and_notices(admin: &Admin) -> (Objects, Vec<String>) {
+async fn objects_and_notices(admin: Arc<Admin>) -> (Objects, Vec<String>) {
     let hellos = admin.cluster.hellos().await;
     let mut notices = admin.membership_warnings(&admin.cluster.status(), &hellos);
     let mut objects = Objects::default();
@@ -137,7 +149,7 @@ pub(crate) async fn figures(
     query: Result<Query<FiguresQuery>, QueryRejection>,
 ) -> Result<Json<Figures>, Error> {
     let malformed = |cause: String| refused(ErrorCode::MalformedRequest, cause, Retry::Never);
-    let Query(FiguresQuery { to, seconds, step }) =
+    let Query(FiguresQuery { to, seconds, step, .. }) =
         query.map_err(|error| malformed(error.body_text()))?;
     let window = Window::new(admin.cluster.now().as_secs(), to, seconds, step)
         .map_err(|cause| malformed(cause.to_owned()))?;

@@ -8,6 +8,9 @@ import { short } from "../kit/format";
 import { usePolled } from "../kit/tab";
 import { baseOf, type Health, wordsOf } from "./model";
 
+/** Each verdict costs every node a look at all its metrics. */
+const EVERY_MS = 4_000;
+
 /** The cluster's health, or why it is not known. An old verdict is never shown as the present one. */
 export function useHealth(api: Api): [health: Health | undefined, problem: unknown] {
   const [problem, setProblem] = useState<unknown>();
@@ -17,7 +20,7 @@ export function useHealth(api: Api): [health: Health | undefined, problem: unkno
     api.know(health.nodes.flatMap(({ node, http, linked }) => (linked && node !== health.node ? (baseOf(http) ?? []) : [])));
     return health;
   };
-  const [health] = usePolled(load, [], setProblem);
+  const [health] = usePolled(load, [], setProblem, EVERY_MS);
   return [problem === undefined ? health : undefined, problem];
 }
 
