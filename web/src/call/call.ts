@@ -120,7 +120,7 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
     changed: () => redraw(),
     say: (text) => view.toasts.say(text),
     sent: (message) => {
-      view.chat.twins.isNew("stream", message);
+      view.twins.isNew("stream", message);
       meeting?.sent(message);
       view.addMessage(message);
     },
@@ -128,7 +128,7 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
   });
   const view = new CallView(actions, request.kept);
   const show = (message: Message) => {
-    if (view.chat.twins.isNew("stream", message)) view.addMessage(message);
+    if (view.twins.isNew("stream", message)) view.addMessage(message);
   };
   const look = () => snapshot(room, request.room, (use) => devices.isStarting(use));
   const redraw = coalesce(() => view.render(look()));

@@ -1,8 +1,9 @@
-// The menus, panels and dialogs of a call. They load once the call is on the page.
+// The chat, menus, panels and dialogs of a call. They load once the call is on the page.
 
 import { addStyle } from "../core/style";
 import css from "../style/meeting.css" with { type: "text" };
 
+export { ChatView } from "../chat/view";
 export { StatsPanel } from "../stats/view";
 export { Dialog } from "./dialog";
 export { Menu } from "./menu";

@@ -1,8 +1,10 @@
 // Call view. Preact draws the page around the parts that draw themselves: tiles, chat, notices and reactions.
 
 import { type ComponentChild, Fragment, type JSX, render } from "preact";
+import { Twins } from "../chat/deduplicate";
 import type { Message } from "../chat/message";
-import { ChatView } from "../chat/view";
+import type { ChatView } from "../chat/view";
+import { brandName } from "../core/brand";
 import { h } from "../core/dom";
 import { type Devices, listDevices, NO_DEVICES, watchDevices } from "../core/media/devices";
 import { mark } from "../core/parts";
@@ -25,7 +27,8 @@ import type { SmallWindow } from "./windows";
 
 /** What the next view of the same call takes over. */
 export interface Kept {
-  chat: ChatView;
+  chat: ChatView | undefined;
+  twins: Twins;
   panel: Panel | undefined;
   unread: number;
 }
@@ -44,7 +47,8 @@ export class CallView {
   readonly element = h("div", { class: "call" });
   readonly toasts = new Toasts();
   readonly reactions = new Reactions();
-  readonly chat: ChatView;
+  /** Knows the chat messages that were shown, for those that arrive twice. */
+  readonly twins: Twins;
   /** What adds to the page. */
   features: Feature[] = [];
   private readonly logo = mark();
@@ -55,6 +59,8 @@ export class CallView {
   private devices: Devices = NO_DEVICES;
   /** The menus, panels and dialogs, once they are loaded. What is opened before that appears then. */
   private later: Later | undefined;
+  private readonly loading: Promise<void>;
+  private chat: ChatView | undefined;
   private smallWindow: SmallWindow | undefined;
   private panel: Panel | undefined;
   private menu: MenuRequest | undefined;
@@ -67,8 +73,8 @@ export class CallView {
     private readonly actions: CallActions,
     kept?: Kept,
   ) {
-    this.chat = kept?.chat ?? new ChatView();
-    this.chat.send = actions.sendChat;
+    this.chat = kept?.chat;
+    this.twins = kept?.twins ?? new Twins();
     this.unread = kept?.unread ?? 0;
     this.panel = kept?.panel;
     this.grid = new Grid({
@@ -81,7 +87,7 @@ export class CallView {
     });
     this.keys = this.listenToKeys();
 
-    withWords(import("./later")).then(
+    this.loading = withWords(import("./later")).then(
       (later) => this.adopt(later),
       () => this.toasts.say(t("notLoaded")),
     );
@@ -103,12 +109,12 @@ export class CallView {
 
   /** Shows what was said before one came. */
   addEarlier(messages: Message[]): void {
-    this.chat.addEarlier(messages);
+    this.withChat((chat) => chat.addEarlier(messages));
   }
 
   /** Shows a chat message, with a notice when the chat is closed. */
   addMessage(message: Message): void {
-    this.chat.add(message);
+    this.withChat((chat) => chat.add(message));
     const seen = this.panel === "chat" && !document.hidden;
     if (message.local || seen) return;
 
@@ -119,7 +125,7 @@ export class CallView {
 
   /** The page is in sight: those who use the keyboard begin at the microphone, or go on writing. */
   mounted(): void {
-    if (this.panel === "chat") this.chat.opened();
+    if (this.panel === "chat") this.withChat((chat) => chat.opened());
     else this.focus(".bar button:enabled");
   }
 
@@ -134,7 +140,7 @@ export class CallView {
     }
     this.draw();
 
-    if (panel === "chat") this.chat.opened();
+    if (panel === "chat") this.withChat((chat) => chat.opened());
     else if (panel !== undefined) this.focus(".panel h2");
     else if (before !== undefined && hadFocus) this.focus(PANEL_BUTTONS[before]);
   }
@@ -148,7 +154,7 @@ export class CallView {
 
   /** What the next view of this call takes over. */
   kept(): Kept {
-    return { chat: this.chat, panel: this.panel, unread: this.unread };
+    return { chat: this.chat, twins: this.twins, panel: this.panel, unread: this.unread };
   }
 
   /** Takes the page away. */
@@ -162,20 +168,22 @@ export class CallView {
     this.grid.render([]);
     render(null, this.element);
     this.element.remove();
-    document.title = "Stoa";
+    document.title = brandName();
   }
 
   private draw(): void {
     const { model } = this;
     if (model === undefined || this.isRemoved) return;
 
+    const focused = document.activeElement;
     render(this.page(model), this.element);
     this.grid.render(model.tiles, this.first((feature) => feature.stage?.()));
     this.smallWindow?.follow();
-    document.title = `${this.unread > 0 ? `(${this.unread}) ` : ""}${model.room} · Stoa`;
+    document.title = `${this.unread > 0 ? `(${this.unread}) ` : ""}${model.room} · ${brandName()}`;
 
-    // What a menu was about may have left.
+    // What had a menu or the focus may be gone, such as the tile of somebody who has left.
     if (this.menu?.button.isConnected === false) this.closeMenu();
+    if (focused?.isConnected === false) this.keepFocus();
   }
 
   private page(model: CallModel): JSX.Element {
@@ -270,7 +278,7 @@ export class CallView {
             {this.invite("quiet")}
           </div>
         )}
-        <Mount element={this.chat.element} hidden={panel !== "chat"} />
+        {this.chat && <Mount element={this.chat.element} hidden={panel !== "chat"} />}
         {panel === "stats" && later && <later.StatsPanel collect={this.actions.collectStats} />}
       </aside>
     );
@@ -327,8 +335,15 @@ export class CallView {
     if (this.isRemoved) return;
 
     this.later = later;
+    this.chat ??= new later.ChatView();
+    this.chat.send = this.actions.sendChat;
     this.smallWindow = new later.SmallWindow(() => this.grid.frontVideo());
     this.draw();
+  }
+
+  /** Does something with the chat as soon as it is loaded, in the order of the calls. */
+  private withChat(work: (chat: ChatView) => void): void {
+    void this.loading.then(() => this.chat && work(this.chat));
   }
 
   /** Without a `button`, the menu opens at its own button if that is in sight, and else at More. */
@@ -396,7 +411,10 @@ export class CallView {
 
   /** Puts the focus somewhere if what had it is gone. */
   private keepFocus(): void {
-    if (document.activeElement === document.body) this.focus(this.panel === undefined ? ".bar-more" : ".panel h2");
+    if (document.activeElement !== document.body) return;
+
+    if (this.dialog !== undefined) this.focus("dialog button");
+    else this.focus(this.panel === undefined ? ".bar-more" : ".panel h2");
   }
 
   private first<T>(part: (feature: Feature) => T | undefined): T | undefined {

@@ -7,7 +7,6 @@ import { locale } from "../core/words";
 import { t } from "../words/chat";
 import { hue } from "../call/model";
 import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, splitLinks, tidyMessage, type Message } from "./message";
-import { Twins } from "./deduplicate";
 
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 60;
@@ -17,8 +16,6 @@ export class ChatView {
   readonly element: HTMLElement;
   /** Resolves when a message is on its way. */
   send: (text: string) => Promise<void> = () => Promise.reject(new Error("there is no connection"));
-  /** Knows what was shown, for messages that arrive twice. */
-  readonly twins = new Twins();
   private readonly log = h("div", { class: "chat-log", attrs: { role: "log", "aria-live": "polite", "aria-label": t("messages"), tabindex: "0" } });
   private readonly empty = h("p", { class: "empty", text: t("emptyUnkept") });
   private readonly input: HTMLTextAreaElement;

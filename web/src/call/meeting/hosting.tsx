@@ -45,11 +45,7 @@ function ForAll({ call }: { call: CallContext }): JSX.Element | null {
   const askToMute = () => ask(call, { title: t("muteAllQuestion"), text: t("muteAllText"), option: t("muteAllKeep"), action: t("muteAll"), run: muteAll });
 
   const button = (label: string, people: Person[], work: (identity: string) => Promise<void>) => {
-    const press = () => {
-      // The button goes with its last person, and would take the focus along.
-      call.showPeople();
-      forEach(people, work).catch((error: Error) => call.say(error.message));
-    };
+    const press = () => void forEach(people, work).catch((error: Error) => call.say(error.message));
     return (
       people.length > 0 && (
         <button type="button" class="quiet" onClick={press}>

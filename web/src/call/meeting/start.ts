@@ -42,7 +42,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   room.on(RoomEvent.Reconnected, () => live.changed());
 
   const joinChat = () =>
-    new LiveChat({ ...ticket(), room: room.name, identity: room.localParticipant.identity }, view.chat.twins, {
+    new LiveChat({ ...ticket(), room: room.name, identity: room.localParticipant.identity }, view.twins, {
       earlier: (messages) => view.addEarlier(messages),
       message: (message) => view.addMessage(message),
       signal: (signal) => live.hear(signal),
