@@ -1,4 +1,4 @@
-// The console's tabs. Each but the first is loaded when it is chosen.
+// The console's tabs. The page is usable before any but the first has loaded.
 
 import type { ComponentType } from "preact";
 import { t } from "../words/console";

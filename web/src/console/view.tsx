@@ -63,6 +63,12 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
     if (isAboutToken(healthProblem)) gone(healthProblem);
   }, [gone, healthProblem]);
 
+  // The console outlives the node that served it, but its code cannot be fetched from the others.
+  const hasOtherNodes = (health?.nodes.length ?? 0) > 1;
+  useEffect(() => {
+    if (hasOtherNodes) void Promise.allSettled(TABS.map(({ load }) => load()));
+  }, [hasOtherNodes]);
+
   const [range, setRange] = useRange();
   useEffect(() => {
     document.title = [tab?.title(), t("console"), brandName()].join(" · ");

@@ -17,7 +17,7 @@ use proto::{
     error::{ErrorCode, Retry},
     id::NodeId,
 };
-use serde::{Deserialize, Serialize, de::IgnoredAny};
+use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use crate::{Admin, routes::refused};
@@ -55,9 +55,6 @@ pub(crate) struct FiguresQuery {
     to: Option<u64>,
     seconds: Option<u64>,
     step: Option<u64>,
-    /// Every route takes the token here too.
-    #[serde(rename = "access_token")]
-    _token: Option<IgnoredAny>,
 }
 
 /// The figures of every member.
@@ -149,7 +146,7 @@ pub(crate) async fn figures(
     query: Result<Query<FiguresQuery>, QueryRejection>,
 ) -> Result<Json<Figures>, Error> {
     let malformed = |cause: String| refused(ErrorCode::MalformedRequest, cause, Retry::Never);
-    let Query(FiguresQuery { to, seconds, step, .. }) =
+    let Query(FiguresQuery { to, seconds, step }) =
         query.map_err(|error| malformed(error.body_text()))?;
     let window = Window::new(admin.cluster.now().as_secs(), to, seconds, step)
         .map_err(|cause| malformed(cause.to_owned()))?;
