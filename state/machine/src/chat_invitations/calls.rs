@@ -19,9 +19,9 @@ use proto::{
     id::RoomName,
     im::{
         self, Actor, Content, ConversationId, DeviceId, Reject, Sequence, UserId,
-        command::MessageAction,
+        command::MessageAction, message::RemovalReason,
     },
-    room::{self, event::EventKind},
+    room::{self, LeaveReason, event::EventKind},
     store::View,
     time::LogTime,
 };
@@ -202,6 +202,14 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
         return Ok(call);
     };
 
+    if let Action::Start { seq, .. } = action
+        && seq != before.seq
+    {
+        // Two users called at once, and the call has the first one's message.
+        let how = RemovalReason::Deleted;
+        change_message(tx, conversation, seq, MessageAction::Withdraw { how });
+    }
+
     let mut call = before.clone();
     match &action {
         Action::Answer { user, device } => call.answer(user, device, tx.at)?,
@@ -218,11 +226,14 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
     Ok(call)
 }
 
-/// Ends the calls whose rooms were left by the last participant.
+/// Ends the calls whose last participant has hung up. One who was cut off may come back, so that
+/// room waits for its next check.
 pub(super) fn follow_rooms(tx: &mut Transaction<'_>, events: &[room::Event]) {
     for event in events {
-        let is_departure =
-            matches!(event.kind, EventKind::ParticipantLeft(..) | EventKind::RoomClosed(..));
+        let is_departure = matches!(
+            event.kind,
+            EventKind::ParticipantLeft(_, LeaveReason::ClientInitiated) | EventKind::RoomClosed(..)
+        );
         let room = &event.room;
         if !is_departure || !room.as_str().starts_with(ROOM_PREFIX) || is_occupied(tx, room) {
             continue;
@@ -379,11 +390,16 @@ fn remove(tx: &mut Transaction<'_>, call: &Call) {
 fn write_outcome(tx: &mut Transaction<'_>, call: &Call, outcome: Outcome) {
     let duration = call.answered_at.map_or(Duration::ZERO, |at| tx.at.since(at));
     let content = Box::new(message_content(call.is_video, Some((outcome, duration))));
-    let action = im::Action::Message {
-        conversation: call.conversation.clone(),
-        seq: call.seq,
-        action: MessageAction::Edit { content },
-    };
+    change_message(tx, call.conversation.clone(), call.seq, MessageAction::Edit { content });
+}
+
+fn change_message(
+    tx: &mut Transaction<'_>,
+    conversation: ConversationId,
+    seq: Sequence,
+    action: MessageAction,
+) {
+    let action = im::Action::Message { conversation, seq, action };
     // The message may have been deleted meanwhile.
     let _ = Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action });
 }

@@ -152,6 +152,16 @@ fn a_group_call_is_for_members_and_spares_who_has_blocked_the_caller() {
 }
 
 #[test]
+fn two_starts_at_once_leave_one_call_and_one_message() {
+    let mut replica = school();
+    let first = start(&mut replica, PRIVATE);
+    assert_eq!(start(&mut replica, PRIVATE), first);
+
+    let second = ChatRows(&replica.rows).message(&first.conversation, first.seq.next()).unwrap();
+    assert!(matches!(second.body, Body::Gone { .. }));
+}
+
+#[test]
 fn a_call_ends_with_its_room() {
     let mut replica = school();
     let started = start(&mut replica, CLASS);
