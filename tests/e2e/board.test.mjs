@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { assertAccessible } from "../harness/accessibility.mjs";
-import { addSlides, boardIsAt, boardShows, COLORS, chooseFromMore, drag, enterCall, inWindow, isColor, openBoard, press, showsColor, slidesPdf } from "../harness/board.mjs";
+import { addSlides, boardIsAt, boardShows, COLORS, chooseFromMore, colorAt, drag, enterCall, inWindow, isColor, openBoard, press, showsColor, slidesPdf } from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -177,22 +177,22 @@ extended("a stroke shows before it is finished, a host lets one pupil draw, and 
   await openBoard(teacher.page);
   await boardShows(pupil.page, 0);
 
-  await press(teacher.page, "green");
-  await drag(teacher.page, [[100, 100], [300, 100]], async () => {
-    const [[x, y]] = await inWindow(teacher.page, [[300, 100]]);
-    let moves = 0;
-    // Drafts may be lost, so the pen goes on moving.
-    await until("the draft to arrive", async () => {
-      moves += 1;
-      await teacher.page.mouse.move(x + 20 * (moves % 2), y);
-      return moves > 10;
-    });
-    await showsColor(pupil.page, [315, 100], COLORS.green);
-    assert.equal((await stored(room)).elements, undefined);
-  });
-
   await ok(node, "PATCH", `/rooms/${room}/board`, { token: teacher.token, body: { restricted: true } });
   await pupil.page.waitForSelector('.board [data-action="pen"]', { hidden: true });
+
+  await press(teacher.page, "green");
+  await drag(teacher.page, [[100, 200], [300, 200]]);
+  await boardShows(pupil.page, 1);
+  await drag(teacher.page, [[100, 100], [300, 100]], async () => {
+    const ends = await inWindow(teacher.page, [[280, 100], [360, 100]]);
+    await until("the draft to arrive", async () => {
+      // Drafts may be lost, so the pen goes on moving.
+      await teacher.page.mouse.move(...ends.reverse()[0]);
+      return isColor(await colorAt(pupil.page, [320, 100]), COLORS.green);
+    });
+    assert.equal((await stored(room)).elements.length, 1);
+  });
+
   await teacher.page.locator('.tile[data-identity="pupil-1"]').click({ button: "right" });
   await teacher.page.locator('[role="menu"] ::-p-text(May draw)').click();
 
@@ -201,14 +201,14 @@ extended("a stroke shows before it is finished, a host lets one pupil draw, and 
     await press(pupil.page, tool);
     await drag(pupil.page, [[100 + 280 * index, 300], [300 + 280 * index, 600]]);
   }
-  await storesKinds(room, ["pen", ...tools]);
+  await storesKinds(room, ["pen", "pen", ...tools]);
   await showsColor(teacher.page, [940, 450], COLORS.black);
   await assertAccessible(pupil.page);
   await pupil.page.screenshot({ path: outPath("board-arabic.png") });
 
   await pupil.page.keyboard.down("Control");
   for (const key of ["z", "z", "y"]) await pupil.page.keyboard.press(key);
-  await storesKinds(room, ["pen", ...tools.slice(0, -1)]);
+  await storesKinds(room, ["pen", "pen", ...tools.slice(0, -1)]);
 
   const picture = outPath("board-slide.png");
   writeFileSync(picture, execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "color=0xaaf0c8:400x400", "-frames:v", "1", "-c:v", "png", "-f", "image2pipe", "-"]));

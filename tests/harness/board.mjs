@@ -82,8 +82,8 @@ export async function slidesPdf(chromium, colors) {
   return path;
 }
 
-/** Waits until the canvases below `within` show a colour at a point of the board, on white paper. */
-export function showsColor(page, [x, y], color, within = SHEET) {
+/** The colour that the canvases below `within` show at a point of the board, on white paper. */
+export function colorAt(page, [x, y], within = SHEET) {
   const read = (holder, x, y) => {
     const context = new OffscreenCanvas(1, 1).getContext("2d");
     context.fillStyle = "white";
@@ -94,8 +94,13 @@ export function showsColor(page, [x, y], color, within = SHEET) {
     }
     return [...context.getImageData(0, 0, 1, 1).data];
   };
-  return until(`the colour ${color} at ${x}, ${y}`, async () => {
-    const pixel = await page.$eval(within, read, x, y);
+  return page.$eval(within, read, x, y);
+}
+
+/** Waits until a point of the board has a colour. */
+export function showsColor(page, point, color, within = SHEET) {
+  return until(`the colour ${color} at ${point}`, async () => {
+    const pixel = await colorAt(page, point, within);
     if (!isColor(pixel, color)) throw new Error(`it is ${pixel}`);
     return true;
   });

@@ -23,6 +23,8 @@ export class BoardClient {
   readonly history = new UndoHistory((edit) => this.edit(edit));
   private readonly drafts = new Drafts(() => this.changed());
   private readonly draftSender: DraftSender;
+  /** Who has drawn since the settings last changed. A page has no other proof that somebody is a host. */
+  private readonly accepted = new Set<string>();
   private ownDraft: BoardElement | undefined;
   /** By `Page.slide`; undefined while it loads. */
   private readonly slides = new Map<string, ImageBitmap | undefined>();
@@ -122,17 +124,21 @@ export class BoardClient {
   private readonly reload = (): void => void this.replica.reload();
 
   private readonly receive = (payload: Uint8Array, sender?: RemoteParticipant, _kind?: unknown, topic?: string): void => {
-    if (topic === BOARD_TOPIC) {
-      const announcement = JSON.parse(new TextDecoder().decode(payload)) as Announcement;
-      this.replica.receive(announcement);
-      if (announcement.drawn !== undefined) this.drafts.end(announcement.drawn.author ?? "", announcement.drawn.id);
-    }
-
-    // Pages cannot verify who else is a host, so on a restricted board a host's stroke shows when it is finished.
-    if (topic === DRAFT_TOPIC && sender !== undefined && this.isAllowed(sender.identity)) {
-      this.drafts.receive(sender.identity, payload);
-    }
+    if (topic === BOARD_TOPIC) this.follow(JSON.parse(new TextDecoder().decode(payload)) as Announcement);
+    if (topic !== DRAFT_TOPIC || sender === undefined) return;
+    if (this.isAllowed(sender.identity) || this.accepted.has(sender.identity)) this.drafts.receive(sender.identity, payload);
   };
+
+  private follow(announcement: Announcement): void {
+    this.replica.receive(announcement);
+    if (announcement.board !== undefined) this.accepted.clear();
+    if (announcement.drawn === undefined) return;
+
+    const { author = "", id, order } = announcement.drawn;
+    this.drafts.end(author, id);
+    // A host may also replace the element of somebody else, which keeps its author and its order.
+    if (order === announcement.version) this.accepted.add(author);
+  }
 
   private isAllowed(identity: string): boolean {
     return !this.board.restricted || (this.board.drawers ?? []).includes(identity);

@@ -34,6 +34,8 @@ export interface Place {
 
 export interface BoardElement extends Place {
   author?: string;
+  /** The version that added it; absent until the server has it. */
+  order?: number;
   shape: Shape;
 }
 
