@@ -6,9 +6,6 @@
 use axum::{extract::MatchedPath, http::request::Parts};
 use state_machine::operators::Role;
 
-/// What the paths of the server API begin with.
-const SERVER_API: &str = "/twirp/livekit.";
-
 /// Figures and lists, and an operator's own session.
 const VIEWER: &[&str] = &[
     "DELETE /v1/console/session",
@@ -42,6 +39,8 @@ const VIEWER: &[&str] = &[
     "GET /v1/presence",
     "GET /v1/profiles",
     "GET /v1/push/status",
+    "GET /v1/rooms/{room}/breakouts",
+    "GET /v1/rooms/{room}/door",
     "GET /v1/rooms/{room}/links",
     "GET /v1/rooms/{room}/notes",
     "GET /v1/sms/budgets",
@@ -70,6 +69,7 @@ const MODERATOR: &[&str] = &[
     "DELETE /v1/files/{file}",
     "DELETE /v1/groups/{group}",
     "DELETE /v1/groups/{group}/bans/{user}",
+    "DELETE /v1/rooms/{room}/invite-links/{role}",
     "DELETE /v1/rooms/{room}/links/{id}",
     "DELETE /v1/rooms/{room}/notes/{id}",
     "DELETE /v1/sessions",
@@ -84,6 +84,8 @@ const MODERATOR: &[&str] = &[
     "GET /v1/groups/{group}/bans",
     "GET /v1/reports",
     "PATCH /v1/accounts/{user}/state",
+    "PATCH /v1/rooms/{room}/door",
+    "PATCH /v1/rooms/{room}/visitors/{identity}",
     "POST /v1/conversations/{conversation}/messages/{seq}/withdraw",
     "POST /v1/groups/{group}/members/remove",
     "POST /v1/reports/{id}/review",
@@ -107,8 +109,9 @@ pub(crate) fn action(parts: &Parts) -> Option<String> {
     }
 
     // The server API has one route, and decodes the rest of the path itself.
-    let method = parts.uri.path().strip_prefix(SERVER_API)?;
-    Some(percent_encoding::percent_decode_str(method).decode_utf8_lossy().into_owned())
+    let path = parts.uri.path().strip_prefix("/twirp/")?;
+    let method = percent_encoding::percent_decode_str(path).decode_utf8_lossy();
+    method.strip_prefix("livekit.").map(str::to_owned)
 }
 
 /// The lowest role that may take an action.

@@ -79,7 +79,7 @@ pub(crate) async fn find(shared: &Shared, token: &str) -> Result<SignedIn, Error
 fn parse(token: &str) -> Option<(String, SessionDigest)> {
     let (name, secret) = token.strip_prefix(TOKEN_PREFIX)?.split_once('.')?;
     let name = String::from_utf8(URL_SAFE_NO_PAD.decode(name).ok()?).ok()?;
-    Some((name, sha256(secret)))
+    (name.len() <= operators::NAME_BYTES_MAX).then(|| (name, sha256(secret)))
 }
 
 /// 256 random bits as text for URLs.

@@ -126,7 +126,9 @@ pub(super) fn person(claims: &Claims, config: &OidcConfig) -> Person {
         user == subject || email.is_some_and(|email| email.eq_ignore_ascii_case(user))
     });
 
-    let name = email.or_else(|| text(claims, "preferred_username")).unwrap_or(subject);
+    // People can choose their user name, and must not pass for the owner of an address by it.
+    let unverified = || text(claims, "preferred_username").unwrap_or(subject).replace('@', "_");
+    let name = email.map_or_else(unverified, str::to_owned);
     Person {
         name: name.replace(char::is_whitespace, "_"),
         credential: Credential::Provider {

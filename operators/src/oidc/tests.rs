@@ -77,7 +77,7 @@ fn the_highest_role_counts_and_an_unverified_address_gives_none() {
             Some(Role::Admin),
         ),
         (json!({ "email": email, "email_verified": false }), "7", None),
-        (json!({ "email": email, "preferred_username": email }), email, None),
+        (json!({ "email": email, "preferred_username": email }), "lead_example.org", None),
         (json!({ "realm": { "roles": ["staff", "support"] } }), "7", Some(Role::Moderator)),
     ] {
         let person = person(&claims(&changes), &config);

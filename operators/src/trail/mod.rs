@@ -31,6 +31,7 @@ const TRAFFIC: &[&str] = &[
     "POST /v1/conversations/{conversation}/read",
     "POST /v1/messages",
     "POST /v1/push/calls",
+    "POST /v1/rooms/{room}/knock",
     "POST /v1/rooms/{room}/live/messages",
     "POST /v1/sms/codes",
     "POST /v1/sms/messages",
