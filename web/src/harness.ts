@@ -154,6 +154,7 @@ function inventLive(): LiveControls | undefined {
     say: (text) => view.toasts.say(text),
     redraw: () => view.render(model),
     showDialog: (title, content) => view.showDialog(title, content),
+    isCaptured: () => false,
     announce: nothing,
   });
   for (let n = 0; n < Number(query.get("asks") ?? "0"); n += 1) controls.hear({ kind: "asked", identity: `viewer-${n}`, name: NAMES[n + 1] ?? "Nobody", at: Date.now() });

@@ -137,7 +137,7 @@ function isScreen(publication: TrackPublication): boolean {
 }
 
 function videos(participant: Participant): TrackPublication[] {
-  return [...participant.videoTrackPublications.values()].filter(({ trackName }) => trackName !== BOARD_TRACK);
+  return [...participant.videoTrackPublications.values()].filter(({ trackName, source }) => trackName !== BOARD_TRACK || source !== Track.Source.Unknown);
 }
 
 /** Whether a phone's camera looks away from its owner: then a mirrored video would confuse. */

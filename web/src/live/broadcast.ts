@@ -42,6 +42,8 @@ export class Broadcast {
     private readonly room: () => string,
     /** A token that is good now. */
     private readonly token: () => string,
+    /** Whether the room itself says that it is streamed or recorded. */
+    private readonly isCaptured: () => boolean,
     private readonly changed: () => void,
   ) {}
 
@@ -63,6 +65,8 @@ export class Broadcast {
       // The next poll retries, and user actions report their own errors.
       hasFailed = true;
       this.isPossible = true;
+      // A notice too many is better than a recording that nobody is told of.
+      if (this.audience?.live !== true) this.audience = { recording: this.isCaptured() };
     }
     if (this.over) return;
     this.changed();
@@ -136,7 +140,7 @@ export class Broadcast {
   private again(hasFailed: boolean): void {
     clearTimeout(this.timer);
     const close = this.watched || (runs(this.mix) && this.mix.state !== "live");
-    const goesOn = hasFailed || this.audience?.live === true || this.audience?.recording === true || runs(this.mix);
+    const goesOn = hasFailed || this.isCaptured() || this.audience?.live === true || this.audience?.recording === true || runs(this.mix);
     if (close || goesOn) this.timer = setTimeout(() => void this.look(), close ? EVERY_MS_CLOSE : EVERY_MS);
   }
 

@@ -21,6 +21,8 @@ const LOOK_PAUSE_MS = 1_000;
 export interface LivePage extends Pick<CallContext, "token" | "say" | "redraw" | "showDialog"> {
   /** The room's name. */
   name(): string;
+  /** Whether the room itself says that it is streamed or recorded. */
+  isCaptured(): boolean;
   /** Has the other pages look at once. */
   announce(): void;
 }
@@ -36,7 +38,7 @@ export class LiveControls implements Feature {
   private lookedAt = -Infinity;
 
   constructor(private readonly page: LivePage) {
-    this.broadcast = new Broadcast(page.name, page.token, () => this.onChange());
+    this.broadcast = new Broadcast(page.name, page.token, page.isCaptured, () => this.onChange());
     void this.broadcast.look();
   }
 

@@ -37,12 +37,13 @@ test("a screen cannot be dragged out of its tile, or be made smaller than it", (
 });
 
 test("a caption is corrected in its place, taken back, cut and forgotten", () => {
-  const said = (...lines: [string, string][]) => lines.reduce<CaptionLine[]>((all, [key, text], at) => withLine(all, { key, name: "", text, at }), []);
+  const said = (...lines: [string, string][]) => lines.reduce<CaptionLine[]>((all, [key, text], at) => withLine(all, { key, name: key === "teacher" ? key : "pupil", text, at }), []);
   const texts = (lines: CaptionLine[]) => lines.map(({ text }) => text);
 
   assert.deepEqual(texts(said(["a", "mourning"], ["b", "hello"], ["a", "morning"])), ["morning", "hello"]);
   assert.deepEqual(texts(said(["a", "spam"], ["a", ""])), []);
   assert.deepEqual(texts(said(["a", "1"], ["b", "2"], ["c", "3"], ["d", "4"])), ["2", "3", "4"]);
+  assert.deepEqual(texts(said(["teacher", "1"], ["b", "2"], ["c", "3"], ["d", "4"])), ["1", "3", "4"]);
   assert.deepEqual(texts(said(["a", `x${"y".repeat(LINE_CHARS_MAX)}`])), ["y".repeat(LINE_CHARS_MAX)]);
   assert.deepEqual(texts(freshLines(said(["a", "old"], ["b", "new"]), LINE_STAYS_MS)), ["new"]);
 });

@@ -20,7 +20,12 @@ export interface CaptionLine {
 export function withLine(lines: CaptionLine[], line: CaptionLine): CaptionLine[] {
   const cut = { ...line, text: line.text.slice(-LINE_CHARS_MAX) };
   const all = lines.some(({ key }) => key === line.key) ? lines.map((one) => (one.key === line.key ? cut : one)) : [...lines, cut];
-  return all.filter(({ text }) => text.trim() !== "").slice(-LINES_MAX);
+  const said = all.filter(({ text }) => text.trim() !== "");
+  if (said.length <= LINES_MAX) return said;
+
+  // Who has a line already gives that up, so that one person cannot push out all others.
+  const oldest = said.find((one) => one.name === line.name && one !== cut) ?? said[0];
+  return said.filter((one) => one !== oldest);
 }
 
 /** The lines that are still shown at `now`. */

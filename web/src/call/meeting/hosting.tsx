@@ -12,6 +12,9 @@ import { ask } from "./question";
 
 /** How many people are dealt with at once when it is done to all. */
 const AT_ONCE_MAX = 4;
+/** A whole class can be more than the server takes in a second: how often a request is tried, and how far apart. */
+const TRIES_MAX = 10;
+const RETRY_AFTER_MS = 1_000;
 
 /** Lines in people's menus, and buttons above their list. Guests get nothing. */
 export function hosting(call: CallContext): Feature {
@@ -28,7 +31,7 @@ function personItems(call: CallContext, { identity, name, local, microphoneOn, m
     !local && microphoneOn && { label: t("mute"), icon: "micOff", run: () => mute(call, identity) },
     !local && maySpeak && { label: t("keepMuted"), icon: "soundOff", run: () => setMutedByHost(call, identity, true) },
     // A host whom another host has muted can undo that.
-    isKeptMuted(call, { identity, maySpeak }) && { label: t("allowUnmute"), icon: "mic", run: () => setMutedByHost(call, identity, false) },
+    !maySpeak && { label: t("allowUnmute"), icon: "mic", run: () => setMutedByHost(call, identity, false) },
     !local && hand !== undefined && { label: t("lowerTheirHand"), icon: "hand", run: () => lowerHand(call, identity) },
     !local && { label: t("removeFromCall"), icon: "out", danger: true, run: remove },
   ];
@@ -41,11 +44,11 @@ function ForAll({ call }: { call: CallContext }): JSX.Element | null {
   const raised = call.people().filter(({ hand }) => hand !== undefined);
   if (others().length === 0) return null;
 
-  const muteAll = (isKept: boolean) => forEach(others(), (identity) => (isKept ? setMutedByHost(call, identity, true) : mute(call, identity)));
+  const muteAll = (isKept: boolean) => forEach(call, others(), (identity) => (isKept ? setMutedByHost(call, identity, true) : mute(call, identity)));
   const askToMute = () => ask(call, { title: t("muteAllQuestion"), text: t("muteAllText"), option: t("muteAllKeep"), action: t("muteAll"), run: muteAll });
 
   const button = (label: string, people: Person[], work: (identity: string) => Promise<void>) => {
-    const press = () => void forEach(people, work).catch((error: Error) => call.say(error.message));
+    const press = () => void forEach(call, people, work).catch((error: Error) => call.say(error.message));
     return (
       people.length > 0 && (
         <button type="button" class="quiet" onClick={press}>
@@ -66,8 +69,8 @@ function ForAll({ call }: { call: CallContext }): JSX.Element | null {
   );
 }
 
-/** Who may publish nothing at all came as a listener, and was not muted by a host. */
-function isKeptMuted({ room }: CallContext, { identity, maySpeak }: Pick<Person, "identity" | "maySpeak">): boolean {
+/** Who may publish nothing at all probably came as a listener, and is allowed to speak only one by one. */
+function isKeptMuted({ room }: CallContext, { identity, maySpeak }: Person): boolean {
   return !maySpeak && room.getParticipantByIdentity(identity)?.permissions?.canPublish === true;
 }
 
@@ -85,14 +88,15 @@ async function lowerHand(call: CallContext, identity: string): Promise<void> {
 }
 
 /** Does `work` for all, also after it has failed for one, and then fails with the first cause. */
-async function forEach(people: Person[], work: (identity: string) => Promise<void>): Promise<void> {
+async function forEach(call: CallContext, people: Person[], work: (identity: string) => Promise<void>): Promise<void> {
   const waiting = people.map(({ identity }) => identity);
   const failures: unknown[] = [];
 
   const worker = async () => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      await work(next).catch((error: unknown) => {
-        const hasLeft = error instanceof Refusal && error.status === 404;
+    while (waiting.length > 0) {
+      const identity = waiting.shift() ?? "";
+      await withinLimit(work, identity).catch((error: unknown) => {
+        const hasLeft = call.room.getParticipantByIdentity(identity) === undefined;
         if (!hasLeft) failures.push(error);
       });
     }
@@ -100,4 +104,15 @@ async function forEach(people: Person[], work: (identity: string) => Promise<voi
   await Promise.all(Array.from({ length: AT_ONCE_MAX }, worker));
 
   if (failures.length > 0) throw failures[0];
+}
+
+async function withinLimit(work: (identity: string) => Promise<void>, identity: string): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await work(identity);
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.status !== 429 || tries === TRIES_MAX) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_AFTER_MS));
+    }
+  }
 }

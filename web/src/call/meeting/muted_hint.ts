@@ -5,6 +5,9 @@ import { isTouch } from "../../core/keys";
 import { t } from "../../words/meeting";
 import type { CallContext, Feature } from "../features";
 
+/** After these, another track may be the muted microphone, or none. */
+const EVENTS = [RoomEvent.TrackMuted, RoomEvent.TrackUnmuted, RoomEvent.LocalTrackPublished, RoomEvent.LocalTrackUnpublished, RoomEvent.ActiveDeviceChanged] as const;
+
 const PERIOD_MS = 150;
 /** The level, as root mean square, from which a sample counts as speech: -34 dB. */
 const SPEECH_LEVEL = 0.02;
@@ -33,9 +36,10 @@ export function mutedHint({ room, say }: CallContext): Feature {
   const follow = () => {
     const publication = room.localParticipant.getTrackPublication(Track.Source.Microphone);
     // The stream has the device's own track, from before any processing.
-    listenTo(publication?.isMuted ? publication.track?.mediaStream?.getAudioTracks()[0] : undefined);
+    const track = publication?.isMuted ? publication.track?.mediaStream?.getAudioTracks()[0] : undefined;
+    listenTo(track?.readyState === "live" ? track : undefined);
   };
-  for (const event of [RoomEvent.TrackMuted, RoomEvent.TrackUnmuted, RoomEvent.LocalTrackUnpublished] as const) room.on(event, follow);
+  for (const event of EVENTS) room.on(event, follow);
   follow();
 
   return { close: () => listenTo(undefined) };

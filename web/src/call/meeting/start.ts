@@ -37,7 +37,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   const call = contextOf(room, () => ticket().token, view, redraw);
 
   const announce = () => void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
-  const live = new LiveControls({ ...call, name: () => room.name, announce });
+  const live = new LiveControls({ ...call, name: () => room.name, isCaptured: () => room.isRecording, announce });
   room.on(RoomEvent.RecordingStatusChanged, () => live.changed());
   room.on(RoomEvent.Reconnected, () => live.changed());
 
