@@ -338,7 +338,8 @@ fn callees(tx: &Transaction<'_>, id: &ConversationId, caller: &UserId) -> BTreeS
     }
 
     let has_muted = |user: &UserId| {
-        id.group().is_some() && chat.own(user, id).is_some_and(|own| own.muted_until > tx.at)
+        id.group().is_some()
+            && chat.own(user, id).is_some_and(|own| own.settings.muted_until > tx.at)
     };
     let members = chat.members(id, None, RINGING_MEMBERS_MAX as usize).into_iter();
     members
