@@ -159,7 +159,7 @@ impl Entry {
     pub const fn outcome(&self) -> Outcome {
         match self.status {
             None => Outcome::Unknown,
-            Some(..400) => Outcome::Done,
+            Some(..=399) => Outcome::Done,
             Some(401 | 403) => Outcome::Denied,
             Some(_) => Outcome::Failed,
         }
