@@ -8,7 +8,7 @@ import { problemBox, showProblem } from "./core/parts";
 import type { Problem } from "./core/problem";
 import { startWords, withWords } from "./core/words";
 import { fragmentToken } from "./join/invitation";
-import { JoinView } from "./join/view";
+import type { JoinView } from "./join/view";
 import { MESSAGES_HASH } from "./messages/route";
 import { t } from "./words/lobby";
 
@@ -59,13 +59,25 @@ async function showMessages(): Promise<void> {
   mount(view.element, "messages");
 }
 
+/** The form is a part of its own, so that the messages view does not load it. */
 function showJoin(): void {
+  const before = lobby;
+  const hash = location.hash;
+  const draw = ({ JoinView }: typeof import("./join/view")): void => {
+    // Something else may have been opened meanwhile.
+    if (lobby === before && (location.hash === hash || !isMessages())) drawJoin(JoinView);
+    else if (lobby === before) showLobby();
+  };
+  withWords(import("./join/view")).then(draw, showNotLoaded);
+}
+
+function drawJoin(View: typeof JoinView): void {
   lobby?.close();
   let joining = false;
   // It loads while users type their name.
   let calls = loadCalls();
   calls.catch(() => {});
-  const view: JoinView = new JoinView(options, (request) => {
+  const view: JoinView = new View(options, (request) => {
     if (joining) return;
     joining = true;
     view.setBusy(true);
