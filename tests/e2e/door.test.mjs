@@ -194,9 +194,13 @@ scenario("a host who is removed in a breakout room cannot come back with another
 
   await manage(node, room, "PATCH", `visitors/${identity}`, { admitted: false });
   assert.deepEqual(await namesIn(node, blue.room), []);
-  assert.deepEqual([await refusal(node, token), await refusal(node, redToken)], ["TokenExpired", "AdmissionDenied"]);
-  const back = await rest(node, "PATCH", `/rooms/${red.room}/visitors/${identity}`, { token: redToken, body: { admitted: true } });
-  assert.equal(back.body.name, "AdmissionDenied");
+  assert.deepEqual([await refusal(node, token), await refusal(node, redToken)], ["TokenExpired", "TokenExpired"]);
+
+  // Nor can one who was kept out while absent, and whose token is therefore still good.
+  await manage(node, room, "PATCH", "visitors/absent", { admitted: false });
+  const absent = await joinToken(room, "absent", { roomAdmin: true });
+  const own = await rest(node, "PATCH", `/rooms/${room}/visitors/absent`, { token: absent, body: { admitted: true } });
+  assert.deepEqual([own.body.name, await refusal(node, absent)], ["AdmissionDenied", "AdmissionDenied"]);
 });
 
 scenario("an admission holds on every node, and after the death of the one that gave it", shared, async ({ room, later }) => {

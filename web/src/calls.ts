@@ -7,7 +7,7 @@ import type { Problem } from "./core/problem";
 import { retryDelay } from "./core/retry";
 import { tokenRoom } from "./core/token";
 import { endedView } from "./ended";
-import { admission, type JoinFailure, type Patience } from "./join/admission";
+import { admission, type JoinFailure, keepToken, type Patience } from "./join/admission";
 import { newCaptures } from "./join/capture";
 import { endProblem, endsForGood, joinProblem } from "./join/problem";
 import type { JoinRequest } from "./join/view";
@@ -36,6 +36,7 @@ export class Calls {
     window.stoa.room = room;
     try {
       const call = await joinCall(room, ticket, request);
+      room.engine.on("tokenRefreshed", keepToken);
       // An invitation does not know its guest's name. Without the grant, the token's name stays.
       const me = room.localParticipant;
       if (me.name !== request.name && me.permissions?.canUpdateMetadata) me.setName(request.name).catch(() => {});

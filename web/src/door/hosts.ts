@@ -4,7 +4,8 @@ import type { CallContext } from "../call/features";
 import { Refusal } from "../core/api";
 import { tokenRoom } from "../core/token";
 
-const FEATURE_NOT_YET = "5011";
+/** The codes of a cluster that cannot keep anybody out: it is being upgraded, or a list is full. */
+const CANNOT_BLOCK = ["5011", "3031"];
 
 /** A request about the room that the newest token is for. During a move, the room's name may be ahead of it. */
 export function askRoom<T>(call: CallContext, method: string, path: string, body?: object): Promise<T> {
@@ -22,8 +23,7 @@ export async function removeAndBlock(call: CallContext, identity: string): Promi
   try {
     await decide(call, identity, { admitted: false });
   } catch (error) {
-    if (!(error instanceof Refusal) || error.code !== FEATURE_NOT_YET) throw error;
-    // A cluster that is being upgraded cannot keep anybody out yet, but it can remove them.
+    if (!(error instanceof Refusal) || !CANNOT_BLOCK.includes(error.code ?? "")) throw error;
     await call.api().room("RemoveParticipant", { room: call.room.name, identity });
   }
 }

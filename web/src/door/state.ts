@@ -13,6 +13,7 @@ const CHANGED_TOPIC = "stoa.door_changed";
 const ASK_EVERY_MS = 5_000;
 /** The pause after a request that was over the rate limit. */
 const LIMITED_PAUSE_MS = 500;
+const ATTEMPTS_MAX = 10;
 
 /** The server leaves out fields that are empty or false. */
 export interface Visitor {
@@ -169,12 +170,12 @@ export class DoorState {
 
 /** Repeats a request that is over the rate limit, which a host reaches by acting on a whole class. */
 async function withinLimit(request: () => Promise<unknown>): Promise<void> {
-  for (;;) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       await request();
       return;
     } catch (error) {
-      if (!(error instanceof Refusal) || error.status !== 429) throw error;
+      if (!(error instanceof Refusal) || error.status !== 429 || attempt === ATTEMPTS_MAX) throw error;
       await new Promise((resolve) => setTimeout(resolve, LIMITED_PAUSE_MS));
     }
   }

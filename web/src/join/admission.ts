@@ -54,6 +54,11 @@ export function ownGuestLink(): string | undefined {
   return guestLink;
 }
 
+/** Keeps a room token for a reload after the end of the link that gave it. */
+export function keepToken(token: string): void {
+  keepForTab(`token.${tokenRoom(token) ?? ""}`, token);
+}
+
 /** Gets a ticket that the room's door will let in. */
 export async function admission(applicant: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
   const { token, room, name } = applicant;
@@ -79,7 +84,7 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
 
   if (answer.state === "admitted") {
     const token = answer.token ?? "";
-    keepForTab(`token.${room}`, token);
+    keepToken(token);
     if (tokenClaims(link).inviteLink === "guest") guestLink = `${inviteLink(ownBase(), room)}#token=${link}`;
     return pastedTicket(token);
   }

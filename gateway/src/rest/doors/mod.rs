@@ -21,11 +21,14 @@ use proto::{
 use rooms_signal::node_api::Call;
 use state_machine::{
     doors::{self, Action, Admission, Door, Verdict},
-    rooms::Rooms,
+    rooms::RoomTransactions,
 };
 
 use super::request::RestRequest;
 use crate::GatewayState;
+
+/// Most people in the list of those who are kept out. Hosts' pages ask for it every few seconds.
+const DENIED_LISTED_MAX: usize = 500;
 
 const DOOR: &str = "/v1/rooms/{room}/door";
 const VISITOR: &str = "/v1/rooms/{room}/visitors/{identity}";
@@ -98,8 +101,8 @@ async fn decide(
     let Some((room, participant)) = door.participant(&state, &identity) else {
         return Ok(Json(pb::Done {}));
     };
+    let other_rooms: Vec<&RoomName> = door.rooms().filter(|other| *other != room).collect();
     let room = room.clone();
-    let is_in_breakout = room != door.room;
     let call = match (admitted, muted) {
         (Some(false), _) => Call::RemoveParticipant { room, identity, revoke_before_s: None },
         (_, Some(muted)) => {
@@ -116,13 +119,13 @@ async fn decide(
         (_, None) => return Ok(Json(pb::Done {})),
     };
     call_unless_gone(&api, call).await?;
-    if is_in_breakout && admitted == Some(false) {
-        revoke_for_main_room(&api, &door, participant).await?;
+    if admitted == Some(false) && !other_rooms.is_empty() {
+        revoke_earlier_tokens(&api, &other_rooms, participant).await?;
     }
     Ok(Json(pb::Done {}))
 }
 
-/// A host who was removed may still have a token for another room of the meeting.
+/// A host who is kept out may still have a token that is not revoked.
 async fn require_host(api: &GatewayState, caller: &Caller, room: &RoomName) -> Result<(), Error> {
     caller.require_room_admin(room)?;
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
@@ -136,17 +139,21 @@ async fn require_host(api: &GatewayState, caller: &Caller, room: &RoomName) -> R
     }
 }
 
-/// A removal from a breakout room leaves the tokens with which somebody came into the main room.
-async fn revoke_for_main_room(
+/// A removal revokes tokens for one room, and leaves those for the rooms that somebody was in
+/// before.
+async fn revoke_earlier_tokens(
     api: &GatewayState,
-    door: &Door,
+    rooms: &[&RoomName],
     participant: &Participant,
 ) -> Result<(), Error> {
-    // Log time, by which the move is stamped, can be ahead of the clock.
-    let moved_at_s = participant.joined_at.min(api.clock.now()).as_secs();
-    let tokens = RevokedTokens { issued_before_s: moved_at_s + 1, undated_until_s: 0 };
+    // Log time, by which the join is stamped, can be ahead of the clock.
+    let joined_at_s = participant.joined_at.min(api.clock.now()).as_secs();
+    let tokens = RevokedTokens { issued_before_s: joined_at_s + 1, undated_until_s: 0 };
     let action = RoomAction::Revoke { identity: participant.identity.clone(), tokens };
-    api.submit::<Rooms>(&room::Command { room: door.room.clone(), action }).await
+
+    let revoke = |room: &&RoomName| room::Command { room: (*room).clone(), action: action.clone() };
+    let commands: Vec<room::Command> = rooms.iter().map(revoke).collect();
+    api.submit::<RoomTransactions>(&commands).await
 }
 
 async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDoor>, Error> {
@@ -160,7 +167,11 @@ async fn describe(api: &GatewayState, room: &RoomName) -> Result<Json<pb::RoomDo
             locked: door.locked,
             waiting_room: door.waiting_room,
             waiting: waiting.map(|who| person(&who.identity, &who.name)).collect(),
-            denied: denied.iter().map(|who| person(&who.identity, &who.name)).collect(),
+            denied: denied
+                .iter()
+                .take(DENIED_LISTED_MAX)
+                .map(|who| person(&who.identity, &who.name))
+                .collect(),
         }
     });
     Ok(Json(described.await?))

@@ -159,6 +159,10 @@ pub fn with_sound(permission: &Permission) -> Permission {
     unmuted.publish_sources.insert(Source::Microphone);
     if permission.allows_source(Source::ScreenShare) {
         unmuted.publish_sources.insert(Source::ScreenShareAudio);
+        // Whoever has all four most likely had no list, which also allows tracks without a source.
+        if permission.allows_source(Source::Camera) {
+            unmuted.publish_sources.clear();
+        }
     }
     unmuted
 }

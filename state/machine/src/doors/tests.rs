@@ -186,7 +186,7 @@ fn a_mute_takes_the_sound_and_never_adds_a_source() {
     };
     let muted = without_sound(&Permission::default());
     assert_eq!(allowed(&muted), [true, false, true, false]);
-    assert_eq!(allowed(&with_sound(&muted)), [true; 4]);
+    assert_eq!(with_sound(&muted), Permission::default());
 
     let caller =
         Permission { publish_sources: [Source::Microphone].into(), ..Permission::default() };
