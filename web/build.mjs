@@ -33,8 +33,8 @@ const WORKERS = { "service-worker": "src/worker/main.ts", "watch-worker": "src/w
  * it needs at once, named by their sources without an ending.
  */
 const BUDGETS = [
-  { view: "lobby", page: PAGE, parts: [], bytesMax: 40_000 },
-  { view: "call", page: PAGE, parts: ["src/calls"], bytesMax: 170_000 },
+  { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
+  { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
   { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 60_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
