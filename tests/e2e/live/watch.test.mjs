@@ -41,7 +41,7 @@ scenario("what an encoder pushes plays by FLV and by HLS, and a page that was to
     await viewer.reads("640×360");
     viewer.assertSound();
   }
-  assert.equal(await early.page.$(".talk:not([hidden])"), null, "nobody's room, nobody's chat");
+  assert.equal(await early.page.$(".talk:not([hidden])"), null, "a pushed stream has no chat until its card says so");
   await encoder.close("SIGTERM");
   await early.reads("The stream has ended.", TOLD_WITHIN_MS);
   later(push(rtmp(room), { size: "640x360" }));
