@@ -27,6 +27,7 @@ export const TABS: Tab[] = [
   { name: "pages", title: () => t("tabPages"), load: async () => (await import("./pages")).PagesTab },
   { name: "accounts", title: () => t("tabAccounts"), load: async () => (await import("./accounts")).AccountsTab },
   { name: "groups", title: () => t("tabGroups"), load: async () => (await import("./groups")).GroupsTab },
+  { name: "reports", title: () => t("tabReports"), load: async () => (await import("./reports")).ReportsTab },
   { name: "push", title: () => t("tabPush"), load: async () => (await import("./push")).PushTab },
   { name: "files", title: () => t("tabFiles"), load: async () => (await import("./files")).FilesTab },
   { name: "callbacks", title: () => t("tabCallbacks"), load: async () => (await import("./callbacks")).CallbacksTab },
