@@ -6,6 +6,7 @@ import { boardFeature } from "../board/feature";
 import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
 import { doorFeature } from "../door/feature";
+import { effectsFeature } from "../effects/feature";
 import type { Person, Tile } from "./model";
 
 /** What a feature gets of the call. */
@@ -78,4 +79,5 @@ export type StartFeature = (call: CallContext) => Feature;
 export const FEATURES: StartFeature[] = [
   boardFeature,
   doorFeature,
+  effectsFeature,
 ];
