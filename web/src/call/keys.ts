@@ -20,15 +20,14 @@ export class Keys {
   private readonly listening = new AbortController();
   /** The press of Space that opened the microphone. */
   private held: { since: number; isOnButton: boolean } | undefined;
-  /** A button that has the focus only because it was clicked does not take Space. */
-  private clicked: Element | null = null;
+  /** From a click until Tab is pressed: a button that has the focus by chance does not take Space. */
+  private isPointing = false;
 
   constructor(private readonly page: KeyPage) {
     const options = { signal: this.listening.signal };
     document.addEventListener("keydown", (event) => this.onDown(event), options);
     document.addEventListener("keyup", (event) => this.onUp(event), { ...options, capture: true });
-    document.addEventListener("pointerup", () => (this.clicked = document.activeElement), options);
-    document.addEventListener("focusin", () => (this.clicked = null), options);
+    document.addEventListener("pointerdown", () => (this.isPointing = true), options);
     // The release of a key does not reach a window that has lost the focus.
     window.addEventListener("blur", () => this.release(), options);
   }
@@ -38,6 +37,7 @@ export class Keys {
   }
 
   private onDown(event: KeyboardEvent): void {
+    if (event.key === "Tab") this.isPointing = false;
     if (event.defaultPrevented || document.querySelector("dialog[open]") !== null) return;
     if (event.key === "Escape") this.page.escape();
 
@@ -61,7 +61,7 @@ export class Keys {
       return;
     }
 
-    const control = event.target instanceof Element && event.target !== this.clicked ? event.target.closest("button, summary") : null;
+    const control = event.target instanceof Element && !this.isPointing ? event.target.closest("button, summary") : null;
     const isOnButton = control?.getAttribute("aria-keyshortcuts") === "M";
     if (event.repeat || !this.page.isMuted() || (control !== null && !isOnButton)) return;
 

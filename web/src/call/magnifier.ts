@@ -16,7 +16,7 @@ const WHEEL_LINE_PX = 16;
 const ARROW_PX = 60;
 const ARROWS: Record<string, Point> = { ArrowLeft: { x: 1, y: 0 }, ArrowRight: { x: -1, y: 0 }, ArrowUp: { x: 0, y: 1 }, ArrowDown: { x: 0, y: -1 } };
 
-/** Sizes the `frame` of a tile's video. It really grows: the SDK asks for a sharper video by size, not by transforms. */
+/** Sizes the `frame` of a tile's video. It really grows: the SDK asks for a sharper video by its size alone. */
 export class Magnifier {
   private zoom: Zoom = WHOLE;
   private readonly pointers = new Map<number, Point>();

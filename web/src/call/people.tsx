@@ -33,7 +33,6 @@ export function People({ people, children, openMenu }: PeopleProps): JSX.Element
 
 function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openMenu">): JSX.Element {
   const { name, hand, quality } = person;
-  const microphone = person.microphoneOn ? "microphoneIsOn" : "microphoneIsOff";
 
   return (
     <li class={person.speaking ? "speaking" : undefined} style={{ "--hue": String(hue(person.identity)) }}>
@@ -51,7 +50,7 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
       )}
       {person.sharing && <Mark look="on" icon="screen" label={t("sharesScreen")} />}
       {!person.cameraOn && <Mark look="off" icon="cameraOff" label={t("cameraIsOff")} />}
-      {person.maySpeak ? <Mark look={person.microphoneOn ? "on" : "off"} icon={person.microphoneOn ? "mic" : "micOff"} label={t(microphone)} /> : <Mark look="barred" icon="micOff" label={t("mayNotSpeak")} />}
+      <MicrophoneMark person={person} />
       <span class="bars" role="img" data-lit={QUALITY_BARS[quality]} data-quality={quality} aria-label={t(`quality_${quality}`)} title={t(`quality_${quality}`)}>
         <i />
         <i />
@@ -62,6 +61,11 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
       </button>
     </li>
   );
+}
+
+function MicrophoneMark({ person }: { person: Person }): JSX.Element {
+  if (!person.maySpeak) return <Mark look="barred" icon="micOff" label={t("mayNotSpeak")} />;
+  return person.microphoneOn ? <Mark look="on" icon="mic" label={t("microphoneIsOn")} /> : <Mark look="off" icon="micOff" label={t("microphoneIsOff")} />;
 }
 
 function Mark({ look, icon, label }: { look: string; icon: IconName; label: string }): JSX.Element {

@@ -77,8 +77,8 @@ export function onlyRecords(mix: Mix | undefined): boolean {
 }
 
 /**
- * Whether to say that the room is live. A recording is a stream too, which nobody has the address of: it counts from its
- * first viewer on. `mix` is what a host knows.
+ * Whether to say that the room is live. A recording is a stream too, which nobody has the address of: it counts from
+ * its first viewer on. `mix` is what a host knows.
  */
 export function isLive(audience: Audience | undefined, mix: Mix | undefined): boolean {
   if (runs(mix) && !onlyRecords(mix)) return true;

@@ -72,7 +72,7 @@ function speakerOf(room: Room, sender: string, track: string | undefined): Parti
 function Lines({ lines, hasWriter }: { lines: CaptionLine[]; hasWriter: boolean }): JSX.Element {
   return (
     <section class="call-captions" aria-label={t("captions")}>
-      {!hasWriter && <p>{t("noCaptions")}</p>}
+      {lines.length === 0 && <p class="note">{t(hasWriter ? "captions" : "noCaptions")}</p>}
       {lines.map(({ key, name, text }) => (
         <p key={key} dir="auto">
           <bdi class="caption-name">{name}</bdi> {text}

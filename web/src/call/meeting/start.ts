@@ -1,5 +1,5 @@
-// What makes a call a meeting: hosts, notices, captions, streaming, and the features of `features.ts`. It loads while the
-// first pictures arrive.
+// What makes a call a meeting: hosts, notices, captions, streaming, and the features of `features.ts`. It loads while
+// the first pictures arrive.
 
 import { type Room, RoomEvent } from "livekit-client";
 import { LiveChat } from "../../chat/live";
