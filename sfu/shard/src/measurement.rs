@@ -53,8 +53,9 @@ struct Sums {
     up_packets: u64,
     up_missed: u64,
     up_bytes: u64,
+    down_packets: u64,
+    down_missed: u64,
     down_bytes: u64,
-    down_loss_permille: Mean,
     round_trip_us: Mean,
     frozen: Duration,
 }
@@ -79,19 +80,17 @@ impl Sampler {
         self.sums.up_packets += traffic.up_packets;
         self.sums.up_missed += traffic.up_missed;
         self.sums.up_bytes += traffic.up_bytes;
+        self.sums.down_packets += traffic.down_packets;
+        self.sums.down_missed += traffic.down_missed;
         self.sums.down_bytes += traffic.down_bytes;
 
-        // Without packets to report on, loss and round trip stay what they last were.
-        if traffic.down_bytes == 0 {
-            return;
-        }
-        self.sums.down_loss_permille.add(traffic.down_loss_permille.into());
-        if let Some(round_trip) = health.round_trip {
+        // Without packets to report on, the round trip stays what it last was.
+        if let Some(round_trip) = health.round_trip.filter(|_| traffic.down_packets > 0) {
             self.sums.round_trip_us.add(u64::try_from(round_trip.as_micros()).unwrap_or(u64::MAX));
         }
 
         // Clients also ask when a video begins, which is no freeze.
-        self.has_lost_picture |= traffic.is_keyframe_requested && traffic.down_loss_permille > 0;
+        self.has_lost_picture |= traffic.is_keyframe_requested && traffic.down_missed > 0;
     }
 
     /// Ends a sweep, and returns the measurement of a span that is complete.
@@ -108,12 +107,15 @@ impl Sampler {
 
 impl Sums {
     fn measurement(self) -> Measurement {
-        let permille = |value: Option<u64>| u32::try_from(value.unwrap_or(0)).unwrap_or(u32::MAX);
-        let up_loss = self.up_missed.saturating_mul(1000).checked_div(self.up_packets);
+        // A loss may be reported in the span after that of its packet.
+        let permille = |missed: u64, packets: u64| {
+            let share = missed.min(packets).saturating_mul(1000).checked_div(packets);
+            u32::try_from(share.unwrap_or(0)).unwrap_or(1000)
+        };
         Measurement {
             duration: self.duration,
-            up_loss_permille: permille(up_loss).min(1000),
-            down_loss_permille: permille(self.down_loss_permille.value()),
+            up_loss_permille: permille(self.up_missed, self.up_packets),
+            down_loss_permille: permille(self.down_missed, self.down_packets),
             up: Bitrate::from_bytes(self.up_bytes, self.duration),
             down: Bitrate::from_bytes(self.down_bytes, self.duration),
             round_trip: self.round_trip_us.value().map(Duration::from_micros),
@@ -153,8 +155,8 @@ mod tests {
 
     #[test]
     fn a_request_for_a_key_frame_is_a_freeze_only_together_with_loss() {
-        let asks = Traffic { down_bytes: 1, is_keyframe_requested: true, ..Traffic::default() };
-        let loses = Traffic { down_loss_permille: 100, ..asks };
+        let asks = Traffic { down_packets: 9, is_keyframe_requested: true, ..Traffic::default() };
+        let loses = Traffic { down_missed: 1, ..asks };
 
         assert_eq!(measure(asks, false).frozen, Duration::ZERO);
         assert_eq!(measure(loses, false).frozen, Duration::from_secs(5));

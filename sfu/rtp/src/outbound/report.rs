@@ -50,7 +50,8 @@ impl Anchor {
 pub(super) struct Report {
     packets: u32,
     bytes: u32,
-    /// `bytes` at the last call of [`Outbound::take_sent_bytes`].
+    /// Both at the last call of [`Outbound::take_sent_counts`].
+    taken_packets: u32,
     taken_bytes: u32,
     clock_hz: u32,
     /// The least delayed packets of the last window and of this one.
@@ -143,13 +144,18 @@ impl Outbound {
         self.report_at = self.streams.iter().flatten().filter_map(|s| s.report.due_at).min();
     }
 
-    /// Bytes of payload that were sent since the last call, from the counters of sender reports.
-    pub fn take_sent_bytes(&mut self) -> u64 {
-        let take = |report: &mut Report| {
-            let before = std::mem::replace(&mut report.taken_bytes, report.bytes);
-            u64::from(report.bytes.wrapping_sub(before))
-        };
-        self.streams.iter_mut().flatten().map(|stream| take(&mut stream.report)).sum()
+    /// The packets and the bytes of payload that were sent since the last call, from the counters
+    /// of sender reports.
+    pub fn take_sent_counts(&mut self) -> (u64, u64) {
+        let mut packets = 0;
+        let mut bytes = 0;
+        for report in self.streams.iter_mut().flatten().map(|stream| &mut stream.report) {
+            packets += u64::from(report.packets.wrapping_sub(report.taken_packets));
+            bytes += u64::from(report.bytes.wrapping_sub(report.taken_bytes));
+            report.taken_packets = report.packets;
+            report.taken_bytes = report.bytes;
+        }
+        (packets, bytes)
     }
 
     /// When the next report is due.

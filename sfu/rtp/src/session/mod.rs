@@ -86,10 +86,12 @@ pub struct Traffic {
     pub up_missed: u64,
     /// Bytes of payload that arrived.
     pub up_bytes: u64,
-    /// Bytes of payload that were sent to the client, without repairs.
+    /// Packets that were sent to the client, without repairs.
+    pub down_packets: u64,
+    /// Packets that it reported as lost.
+    pub down_missed: u64,
+    /// Bytes of payload that were sent to it, without repairs.
     pub down_bytes: u64,
-    /// The share of packets to the client that get lost, by its latest feedback.
-    pub down_loss_permille: u16,
     /// Whether the client asked for a key frame.
     pub is_keyframe_requested: bool,
 }
@@ -402,13 +404,14 @@ impl RtpSession {
     }
 
     /// How the connection did since the last call.
-    pub fn take_health(&mut self, now: Instant) -> Health {
+    pub fn take_health(&mut self) -> Health {
         let inbound = self.inbound.take_stats();
         let path = self.path();
         #[expect(clippy::cast_precision_loss, reason = "a share of packets")]
         let share =
             |part: u64, whole: u64| if whole == 0 { 0.0 } else { part as f32 / whole as f32 };
         let uplink = share(inbound.missed, inbound.packets + inbound.missed);
+        let (down_packets, down_bytes) = self.outbound.take_sent_counts();
         Health {
             round_trip: self.meter.round_trip(),
             loss: path.loss.max(uplink).clamp(0.0, 1.0),
@@ -420,20 +423,25 @@ impl RtpSession {
                 up_packets: inbound.packets + inbound.lost,
                 up_missed: inbound.missed,
                 up_bytes: inbound.bytes,
-                down_bytes: self.outbound.take_sent_bytes(),
-                down_loss_permille: self.down_loss_permille(now),
+                down_packets,
+                down_missed: self.take_down_missed(down_packets),
+                down_bytes,
                 is_keyframe_requested: std::mem::take(&mut self.is_keyframe_requested),
             },
         }
     }
 
-    /// The estimator hears only of packets with transport-wide numbers. Without any, as in a call
-    /// without video, receiver reports tell.
+    /// How many of the packets sent since the last call were lost at first.
+    ///
+    /// The estimator's loss would be too low: it leaves out audio that a NACK has repaired.
+    /// Receiver reports do too, so they count only for a client that reports losses in no other
+    /// way.
     #[expect(clippy::cast_possible_truncation, reason = "a share is at most 1000 permille")]
-    fn down_loss_permille(&self, now: Instant) -> u16 {
-        let estimator = self.control.as_ref().map(|control| &control.estimator);
-        let estimator = estimator.filter(|estimator| estimator.send_rate(now) > Bitrate::ZERO);
-        (self.meter.path(estimator).loss.clamp(0.0, 1.0) * 1000.0).round() as u16
+    fn take_down_missed(&mut self, sent_packets: u64) -> u64 {
+        self.outbound.take_missed_count().unwrap_or_else(|| {
+            let permille = (self.meter.path(None).loss.clamp(0.0, 1.0) * 1000.0) as u64;
+            (sent_packets * permille + 500) / 1000
+        })
     }
 }
 

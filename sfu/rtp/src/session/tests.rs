@@ -226,7 +226,7 @@ fn packets_arrive_as_they_were_sent_on_a_clean_path() {
     let (_, payload) = &world.arrived[&(0, 20)];
     assert_eq!((payload[0], payload[1], payload.len()), (0xaa, 20, 1100));
     assert!(world.ours.path().loss < 0.01);
-    let health = world.ours.take_health(world.now);
+    let health = world.ours.take_health();
     let rtt = health.round_trip.unwrap();
     assert!((90..130).contains(&rtt.as_millis()), "{rtt:?}");
 }
@@ -259,7 +259,7 @@ fn fec_brings_packets_back_whole_where_little_is_lost() {
         world.send(0, 10 + seq, &mut lose);
         (0..4).for_each(|_| world.step(&mut lose));
     }
-    let repaired = world.theirs.take_health(world.now).repaired;
+    let repaired = world.theirs.take_health().repaired;
     assert!(repaired.fec > 75, "half of 150: {repaired:?}");
     for ((_, seq), (_, payload)) in &world.arrived {
         assert_eq!(payload.len(), 1100);

@@ -164,7 +164,7 @@ impl Connection {
     /// Connection statistics since the last call; also drops expired packets.
     pub(crate) fn take_health(&mut self, now: Instant) -> session::Health {
         self.session.outbound.forget(now);
-        self.session.take_health(now)
+        self.session.take_health()
     }
 
     /// Asks the client for a key frame.
