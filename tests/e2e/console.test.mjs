@@ -281,7 +281,7 @@ extended("a question in a list waits for its answer while others come, and keeps
 scenario("what the nodes warn of stands first with what to do, in the reader's language", shared, async ({ later }) => {
   const operator = await Operator.at(cluster.nodes.get(1), later);
   await operator.enter(await operatorToken("nodes"));
-  await operator.reads("Configuration of node 1, 2, and 3: ", ".health");
+  await operator.reads("Configuration of nodes 1, 2, and 3: ", ".health");
   await operator.reads("then reload or restart the node.", ".health");
 
   await operator.page.goto(`${cluster.nodes.get(1).http}/console?lang=de`);

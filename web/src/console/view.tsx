@@ -72,6 +72,8 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
   const [range, setRange] = useRange();
   useEffect(() => {
     document.title = [tab?.title(), t("console"), brandName()].join(" · ");
+    // On a phone the tabs are one line that scrolls.
+    document.querySelector(".tab[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   }, [tab]);
   useEffect(() => {
     document.addEventListener("keydown", findOnSlash);

@@ -64,7 +64,7 @@ export function wordsOf(finding: Finding): [text: string, action: string] {
     objectsLost: [t("objectsLost", { count }), t("objectsLostAction")],
     objectsUnavailable: [t("objectsUnavailable", { count }), t("objectsUnavailableAction")],
     objectsLackCopies: [t("objectsLackCopies", { count }), t("objectsLackCopiesAction")],
-    configuration: [t("configuration", { nodes, warning }), t("configurationAction")],
+    configuration: [t("configuration", { count: finding.nodes?.length ?? 0, nodes, warning }), t("configurationAction")],
     notice: [warning, t("noticeAction")],
   };
   return known[finding.kind] ?? [finding.text, finding.action];

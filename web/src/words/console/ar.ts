@@ -84,7 +84,7 @@ export const words: Translation<typeof en> = {
   objectsUnavailableAction: "شغّل العقد التي تحتويها.",
   objectsLackCopies: "الملفات التي تنقصها نسخة: {count}.",
   objectsLackCopiesAction: "لا توقف عقدة أخرى ولا تمسحها حتى تكتمل النسخ.",
-  configuration: "إعدادات العقدة {nodes}: {warning}",
+  configuration: { one: "إعدادات العقدة {nodes}: {warning}", other: "إعدادات العقد {nodes}: {warning}" },
   configurationAction: "صحّحها عند الحاجة ثم أعد تحميل العقدة أو تشغيلها.",
   noticeAction: "إن استمر الأمر فراجع stoa cluster status والسجلات.",
 

@@ -84,7 +84,7 @@ export const words: Translation<typeof en> = {
   objectsUnavailableAction: "Starten Sie die Knoten, die sie haben.",
   objectsLackCopies: "Dateien, denen eine Kopie fehlt: {count}.",
   objectsLackCopiesAction: "Stoppen oder löschen Sie keinen weiteren Knoten, bis die Kopie da ist.",
-  configuration: "Konfiguration von Knoten {nodes}: {warning}",
+  configuration: { other: "Konfiguration von Knoten {nodes}: {warning}" },
   configurationAction: "Korrigieren Sie sie bei Bedarf, und laden oder starten Sie den Knoten neu.",
   noticeAction: "Bleibt es so, prüfen Sie „stoa cluster status“ und die Logs.",
 

@@ -81,7 +81,7 @@ export const en = {
   objectsUnavailableAction: "Start the nodes that have them.",
   objectsLackCopies: "Stored files that lack a copy: {count}.",
   objectsLackCopiesAction: "Stop or erase no other node until they have it.",
-  configuration: "Configuration of node {nodes}: {warning}",
+  configuration: { one: "Configuration of node {nodes}: {warning}", other: "Configuration of nodes {nodes}: {warning}" },
   configurationAction: "Correct it if needed, then reload or restart the node.",
   noticeAction: "If this stays, look at “stoa cluster status” and the logs.",
 

@@ -84,7 +84,7 @@ export const words: Translation<typeof en> = {
   objectsUnavailableAction: "请启动存有这些文件的节点。",
   objectsLackCopies: "缺少副本的文件：{count}。",
   objectsLackCopiesAction: "副本补齐之前，请勿停止或清除其他节点。",
-  configuration: "节点 {nodes} 的配置：{warning}",
+  configuration: { other: "节点 {nodes} 的配置：{warning}" },
   configurationAction: "如有需要请修正，然后重新加载或重启节点。",
   noticeAction: "若持续如此，请查看“stoa cluster status”和日志。",
 
