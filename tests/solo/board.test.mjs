@@ -6,6 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
+import { assertAccessible } from "../harness/accessibility.mjs";
 import { Balancer } from "../harness/balancer.mjs";
 import { addSlides, boardShows, COLORS, drag, enterCall, isColor, openBoard, press, showsColor, slidesPdf } from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
@@ -17,6 +18,7 @@ import { until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
 
+const OUT = join(ROOT, "tests/out");
 const VIDEO = { width: 640, height: 360, fps: 10, kbps: 500, keyframeSeconds: 1 };
 const YELLOW = [250, 230, 150];
 
@@ -72,11 +74,16 @@ scenario("the live stream and the recording show the board, also after its publi
   await drawBar("blue", 650);
   await streams("red", "blue");
 
+  const host = later(await enterCall(chromium, node, room, "head", { isHost: true }));
+  await until("a host to see what is sent", () => host.page.$eval(".board-monitor video", (video) => video.videoWidth > 0));
+  await assertAccessible(host.page);
+  mkdirSync(OUT, { recursive: true });
+  await host.page.screenshot({ path: join(OUT, "board-monitor.png") });
+
   await ok(node, "DELETE", `/rooms/${room}/egress`, { token: recorder });
   const { name } = await until("the recording", async () => (await ok(node, "GET", `/recordings?prefix=${egress.stream}`, { token: recorder })).recordings[0]);
   const file = await fetch(`${node.http}/v1/recordings/${name}`, { headers: { authorization: `Bearer ${recorder}` } });
-  const path = join(ROOT, "tests/out/board-recording.mp4");
-  mkdirSync(join(ROOT, "tests/out"), { recursive: true });
+  const path = join(OUT, "board-recording.mp4");
   writeFileSync(path, Buffer.from(await file.arrayBuffer()));
 
   const frames = await colorsOfFrames(path);

@@ -3,7 +3,7 @@
 // There is no vote. While the track is missing, every page waits for its turn, hosts first, and then publishes it. If
 // two did at once, the one with the higher sid withdraws. So another page takes over when the publisher is gone.
 
-import { type LocalTrack, type Participant, Track, type TrackPublication } from "livekit-client";
+import { type LocalTrack, type Participant, type RemoteParticipant, type RemoteTrackPublication, type Room, Track, type TrackPublication } from "livekit-client";
 import { h } from "../core/dom";
 import type { BoardClient } from "./client";
 import { BOARD_TRACK } from "./names";
@@ -39,14 +39,12 @@ export class BoardPublisher {
     this.camera?.shoot();
     if (this.isBusy || room.state !== "connected") return;
 
-    const others = [...room.remoteParticipants.values()].flatMap((participant) => participant.getTrackPublicationByName(BOARD_TRACK) ?? []);
-    // This page draws the board itself.
-    for (const other of others) if (other.isDesired) other.setSubscribed(false);
-
+    // The SDK pauses these tracks unless a host's monitor shows them.
+    const others = remoteBoardTracks(room).map(({ publication }) => publication);
     const isWanted = room.isRecording && this.client.board.open === true;
     if (this.camera !== undefined) {
       const own = this.publication();
-      if (!isWanted || own === undefined || others.some((other) => other.trackSid < own.trackSid)) void this.withdraw();
+      if (!isWanted || own === undefined || own.isMuted || others.some((other) => other.trackSid < own.trackSid)) void this.withdraw();
     } else if (isWanted && others.length === 0 && mayPublish(room.localParticipant)) {
       this.missingSince ??= performance.now();
       if (performance.now() - this.missingSince >= this.turn() * TURN_MS) void this.publish();
@@ -131,6 +129,14 @@ class BoardCamera {
     this.track.stop();
     this.surface.destroy();
   }
+}
+
+/** The tracks of other participants that a recording takes for the board. */
+export function remoteBoardTracks(room: Room): { sender: RemoteParticipant; publication: RemoteTrackPublication }[] {
+  return [...room.remoteParticipants.values()].flatMap((sender) => {
+    const publications = [...sender.videoTrackPublications.values()].filter(({ trackName, isMuted }) => trackName === BOARD_TRACK && !isMuted);
+    return publications.map((publication) => ({ sender, publication }));
+  });
 }
 
 /** A token that lists its sources does not allow a track without one, and hidden participants are not recorded. */
