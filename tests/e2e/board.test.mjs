@@ -5,10 +5,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { RoomServiceClient } from "livekit-server-sdk";
+
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { addSlides, boardIsAt, boardShows, COLORS, chooseFromMore, colorAt, drag, enterCall, inWindow, isColor, openBoard, press, showsColor, slidesPdf } from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
-import { ROOT } from "../harness/node.mjs";
+import { KEY, ROOT, SECRET } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { adminToken, joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
@@ -88,6 +90,9 @@ scenario("the server decides who draws and what, and only it announces changes",
   assert.equal(await refusal("DELETE", "/pages/1/elements", pupil), "GrantMissing");
   await ask("PATCH", "", host, { restricted: true });
   assert.equal(await refusal("PUT", "/pages/1/elements/b", pupil, STROKE), "NotPermitted");
+
+  assert.equal(await refusal("PATCH", "", host, { drawers: Array.from({ length: 33 }, String) }), "TooMany");
+  assert.equal(await node.counted("stoa_board_changes_refused_total"), 1);
 
   const upload = (token, body) => fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, { method: "PUT", headers: { authorization: `Bearer ${token}` }, body });
   const image = await listener.page.screenshot({ type: "png" });
@@ -223,6 +228,17 @@ extended("a stroke shows before it is finished, a host lets one pupil draw, and 
   await boardIsAt(teacher.page, "Page 3 of 3");
   for (const action of ["options", "remove", "remove"]) await press(teacher.page, action);
   await boardIsAt(teacher.page, "Page 2 of 2");
+
+  // Somebody who is moved gets the board of the other room.
+  const rooms = new RoomServiceClient(node.http, KEY, SECRET);
+  const side = `${room}-side`;
+  await rooms.createRoom({ name: side });
+  await ok(node, "PATCH", `/rooms/${side}/board`, { token: await adminToken(side), body: { open: true } });
+  await ok(node, "PUT", `/rooms/${side}/board/pages/1/elements/a`, { token: await adminToken(side), body: STROKE });
+  await rooms.moveParticipant(room, "pupil-1", side);
+  await boardShows(pupil.page, 1);
+  await drag(pupil.page, [[400, 400], [600, 600]]);
+  await storesKinds(side, ["pen", "pen"]);
   assertNoPageErrors(teacher, pupil);
 });
 
