@@ -2,7 +2,7 @@
 
 import { h, setAttr, setText } from "../core/dom";
 import { reason } from "../core/problem";
-import { t } from "../words/lobby";
+import { t } from "../words/sound_test";
 
 /** The notes of the chime, in hertz: C, E and G. */
 const CHIME = [523.25, 659.25, 783.99];

@@ -8,6 +8,7 @@ import { setIcon, type IconName } from "../core/icons";
 import { field } from "../core/parts";
 import type { Problem } from "../core/problem";
 import { recall, remember } from "../core/remember";
+import { withWords } from "../core/words";
 import { t } from "../words/lobby";
 import { newCaptures, startCaptures, type Captures, type Wanted } from "./capture";
 import type { DeviceTest, TestKind } from "./device_test";
@@ -103,7 +104,7 @@ export class Preview {
   }
 
   private async runTest(kind: TestKind): Promise<void> {
-    const loaded = await import("./device_test").catch(() => undefined);
+    const loaded = await withWords(import("./device_test")).catch(() => undefined);
     if (loaded === undefined) return setText(this.testStatus, t("notLoaded"));
     if (this.released) return;
 

@@ -84,6 +84,7 @@ export class JoinView {
   /** Shows why joining failed. */
   showProblem(problem: Problem | undefined): void {
     showProblem(this.parts.problem, problem);
+    this.parts.problem.scrollIntoView({ block: "nearest" });
     // A token that the server refuses can be replaced. What the page has its own words for has no code.
     if (problem?.code !== undefined && this.parts.token.value !== "") show(this.parts.tokenField, true);
   }
