@@ -124,10 +124,10 @@ scenario("whip.md: one page publishes and another plays", shared, async ({ later
 });
 
 scenario("meetings.md: the commands make links and turn the waiting room on", shared, async () => {
-  const [printLinks, requests] = blocks("meetings", "sh", 2).map((code) => forNode(code, shared.node));
-  assert.equal((await shell(printLinks)).match(/\?room=class#token=/g).length, 2);
+  const [printLinks, requests] = blocks("meetings", "sh", 2);
+  assert.equal((await shell(printLinks, shared.node)).match(/\?room=class#token=/g).length, 2);
 
-  const [link, door] = documents(await shell(requests));
+  const [link, door] = documents(await shell(requests, shared.node));
   assert.ok(link.url.startsWith(`${shared.node.http}/?room=class#token=`), link.url);
   assert.deepEqual(door, { waitingRoom: true });
 });
