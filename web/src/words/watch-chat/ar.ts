@@ -16,7 +16,7 @@ export const words: Translation<typeof en> = {
   youAreMuted: "كتمك أحد المضيفين لبعض الوقت.",
   youAreBanned: "أزالك أحد المضيفين من الدردشة.",
   chatRefused: "لم يعد هذا الرابط يفتح الدردشة.",
-  like: { other: "إعجاب ({count})" },
+  like: { other: "إعجاب: {count}" },
   moderate: "إدارة رسالة {name}",
   delete: "حذف",
   mute: "كتم لمدة 10 دقائق",

@@ -16,7 +16,7 @@ export const words: Translation<typeof en> = {
   youAreMuted: "Die Moderation hat Sie vorübergehend stummgeschaltet.",
   youAreBanned: "Die Moderation hat Sie aus dem Chat entfernt.",
   chatRefused: "Dieser Link öffnet den Chat nicht mehr.",
-  like: { other: "Gefällt mir ({count})" },
+  like: { other: "Gefällt mir: {count}" },
   moderate: "Nachricht von {name} moderieren",
   delete: "Löschen",
   mute: "10 Min. stummschalten",

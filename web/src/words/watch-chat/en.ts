@@ -13,7 +13,7 @@ export const en = {
   youAreMuted: "A host has muted you for a while.",
   youAreBanned: "A host has removed you from the chat.",
   chatRefused: "This link no longer opens the chat.",
-  like: { other: "Like ({count})" },
+  like: { other: "Like: {count}" },
   moderate: "Moderate the message of {name}",
   delete: "Delete",
   mute: "Mute for 10 min",

@@ -16,7 +16,7 @@ export const words: Translation<typeof en> = {
   youAreMuted: "Un anfitrión te ha silenciado por un tiempo.",
   youAreBanned: "Un anfitrión te ha expulsado del chat.",
   chatRefused: "Este enlace ya no abre el chat.",
-  like: { other: "Me gusta ({count})" },
+  like: { other: "Me gusta: {count}" },
   moderate: "Moderar el mensaje de {name}",
   delete: "Eliminar",
   mute: "Silenciar 10 min",

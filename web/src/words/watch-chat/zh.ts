@@ -16,7 +16,7 @@ export const words: Translation<typeof en> = {
   youAreMuted: "主持人已将你暂时禁言。",
   youAreBanned: "主持人已将你移出聊天。",
   chatRefused: "此链接已无法进入聊天。",
-  like: { other: "点赞（{count}）" },
+  like: { other: "点赞：{count}" },
   moderate: "管理 {name} 的消息",
   delete: "删除",
   mute: "禁言 10 分钟",
