@@ -16,8 +16,8 @@ const COMPRESSED_BYTES_MIN = 1_000;
 /**
  * A page: its template, its script and its style. `split`: what it may not need is loaded when it does.
  * Pages name their files by relative paths, so that they work under a path prefix; `roots` makes one file of the
- * template for each depth at which it is served. `guests` are scripts that share its parts, and that another page loads:
- * building the two pages together would cut what they share into many small files, which compress badly.
+ * template for each depth at which it is served. `guests` are scripts that share its parts, and that another page
+ * loads: building the two pages together would cut what they share into small files, which compress badly.
  */
 const PAGE = { name: "page", template: "index.html", entry: "src/main.ts", style: "src/style/page.css", split: true, guests: { onair: "src/watch/onair.ts" } };
 const CONSOLE = { name: "console", template: "console.html", entry: "src/console/main.ts", style: "src/style/console-page.css", split: true };
