@@ -188,7 +188,7 @@ extended("a conversation is marked as unread and archived, on all devices", shar
   await desk.openChat(pupil);
   await desk.press("About", ".thread-head");
   await desk.press("Unarchive");
-  await phone.reads("See you tomorrow.", ".talks");
+  await phone.reads("See you tomorrow.", "ul[aria-label=Conversations]");
   await desk.press("People", ".tabs");
   await desk.reads("Join a group");
   await inspect(desk, "people");
@@ -223,7 +223,7 @@ extended("the account's page sets picture, privacy and password, logs a device o
   await phone.press("Delete account");
   await phone.type("Type", teacher);
   await phone.reads("Sign up");
-  await assert.rejects(as(teacher, "GET", "/devices"), /Account/);
+  await assert.rejects(ok(shared.node, "GET", "/account", { token: chatToken({ sub: teacher }) }), /AccountNotFound/);
   await inspect(phone, "login");
 });
 

@@ -44,12 +44,10 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
 
   const columns: Column<Report>[] = [
     timeColumn(t("reportedAt"), ({ reportedAt }) => reportedAt),
-    { title: t("sender"), value: ({ sender }) => sender },
+    { title: t("sender"), value: ({ sender, conversation }) => `${sender} ${conversation}`, cell: ({ sender, conversation }) => <>{sender}<div class="note">{conversation}</div></> },
     { title: t("message"), hint: t("messageHint"), value: ({ content }) => textOf(content), cell: ({ content }) => <Evidence content={content} /> },
-    { title: t("conversation"), value: ({ conversation }) => conversation },
     { title: t("reporter"), value: ({ reporter }) => reporter },
-    { title: t("reason"), value: ({ reason }) => t(reason ?? "REPORT_REASON_OTHER") },
-    { title: t("comment"), value: ({ comment }) => comment, cell: ({ comment }) => <Prose text={comment} /> },
+    { title: t("reason"), value: (report) => `${reasonOf(report)} ${report.comment ?? ""}`, cell: (report) => <>{reasonOf(report)}<Prose text={report.comment} /></> },
     { cell: actions },
   ];
 
@@ -69,6 +67,10 @@ function Evidence({ content }: { content: Content | undefined }): JSX.Element {
   const path = /\/v1\/files\/.*/.exec(file?.url ?? "")?.[0];
   if (!file?.id || path === undefined) return <Prose text={textOf(content)} />;
   return <a href={PREFIX + path} target="_blank" rel="noopener noreferrer" dir="auto">{file.name || file.id}</a>;
+}
+
+function reasonOf({ reason }: Report): string {
+  return t(reason ?? "REPORT_REASON_OTHER");
 }
 
 function fileOf(content: Content | undefined): { id?: string; url?: string; name?: string } | undefined {

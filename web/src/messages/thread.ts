@@ -68,7 +68,7 @@ export class ThreadView {
     react: (message, reaction) => void this.react(message, reaction),
     pickReaction: (message) => void this.carry(this.pickReaction(message)),
     report: (message) => this.take(() => void this.carry(this.report(message))),
-    joinCall: () => void this.carry(openCall(this.client, this.client.calls.join(this.id)).catch(explainEndedCall)),
+    joinCall: () => void this.carry(openCall(this.client, () => this.client.calls.join(this.id)).catch(explainEndedCall)),
     forward: (message) => this.take(() => void this.carry(this.askWhereTo(message))),
     pin: ({ seq, pinned }) => this.take(() => void this.carry(this.client.ask({ pinMessage: { conversation: this.id, seq: String(seq), unpin: pinned } }).then(() => this.pins.refresh()))),
     hide: ({ seq }) => void this.carry(this.client.ask({ hideMessages: { conversation: this.id, seqs: [String(seq)] } }).then(() => this.hidden(seq))),
@@ -326,7 +326,7 @@ export class ThreadView {
   private header(back: () => void): HTMLElement {
     const leave = iconButton("back", t("allConversations"), back);
     leave.classList.add("narrow-only");
-    const call = (video: boolean) => void this.carry(openCall(this.client, this.client.calls.start(this.id, video)));
+    const call = (video: boolean) => void this.carry(openCall(this.client, () => this.client.calls.start(this.id, video)));
     const calls = [iconButton("phone", t("call"), () => call(false)), iconButton("camera", t("videoCall"), () => call(true))];
 
     const about = iconButton("people", t(this.conversation.group === undefined ? "about" : "members"), () => {

@@ -24,7 +24,7 @@ export class UnreadLine {
 
   /** The message above which it stands. */
   firstOf(messages: Message[]): Message | undefined {
-    return this.isNeeded ? messages.find(({ seq, gone }) => seq > this.after && gone !== "GONE_HOW_DELETED") : undefined;
+    return this.isNeeded ? messages.find(({ seq, sender, gone }) => seq > this.after && sender !== "" && gone !== "GONE_HOW_DELETED") : undefined;
   }
 }
 

@@ -106,8 +106,10 @@ export class Conversation {
     this.last = message;
     this.listed = true;
     const own = message.sender === this.me;
+    // As on the server, a group's notices have no sender and do not count.
+    const counts = message.sender !== "" && message.options.noUnread !== true;
     if (own) this.readTo(message.seq);
-    else if (message.options.noUnread !== true && message.seq > this.read) this.unread += 1;
+    else if (counts && message.seq > this.read) this.unread += 1;
     const { mentions, mentionAll } = message.options;
     if (!own && message.seq > this.read && (mentionAll === true || mentions?.includes(this.me) === true)) this.mentioned = true;
   }

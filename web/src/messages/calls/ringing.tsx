@@ -38,7 +38,7 @@ function RingingCall({ client, open, call }: Props & { call: Call }): JSX.Elemen
   const { group } = client.conversation(conversation);
   const answer = (): void => {
     const fail = (error: { code?: number }) => setFailure(TOO_LATE.includes(error.code ?? 0) ? t("answeredElsewhere") : failureText(error));
-    openCall(client, client.calls.answer(conversation)).then(() => open(conversation), fail);
+    openCall(client, () => client.calls.answer(conversation)).then(() => open(conversation), fail);
   };
   // If the server does not hear of it, the call is missed instead.
   const decline = (): void => void client.calls.decline(conversation).catch(() => {});

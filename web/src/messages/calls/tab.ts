@@ -7,11 +7,12 @@ import { inviteLink } from "../../core/options";
 /** The tabs that this page has opened, by conversation. */
 const tabs = new Map<string, Window>();
 
-/** Enters the call that `access` leads into. Call it right after a press: later, browsers open no tab. */
-export async function openCall(client: Client, access: Promise<CallAccess>): Promise<void> {
+/** Enters the call that `enter` gives access to. Call it right after a press: later, browsers open no tab. */
+export async function openCall(client: Client, enter: () => Promise<CallAccess>): Promise<void> {
+  // The tab comes first: Chromium may pause the page meanwhile, which fails a request that waits for the login's lock.
   const tab = window.open("", "_blank");
   try {
-    const { call, room, token } = await access;
+    const { call, room, token } = await enter();
     const address = `${inviteLink(ownBase(), room, client.name(client.user))}&join=1${call.video === true ? "" : "&camera=0"}#token=${token}`;
     if (tab === null) return location.assign(address);
     tab.location.replace(address);
