@@ -176,7 +176,7 @@ impl Outbound {
         if kept.missed == 0 && is_counted {
             self.repairs.push(now + path.feedback_timeout(), (id, seq), Reason::Unacknowledged);
         }
-        *self.missed_count.get_or_insert(0) += u64::from(kept.missed == 0);
+        *self.missed_count.get_or_insert(0) += u64::from(kept.missed == 0 && !kept.is_late);
         kept.missed = kept.missed.saturating_add(1);
     }
 

@@ -45,7 +45,7 @@ struct SentAudio {
     number: Option<u64>,
     sealed: Vec<u8>,
     sent_at: CompactInstant,
-    /// The client has reported it as missing.
+    /// The client has reported it as missing, or will because it came after later ones.
     is_missed: bool,
 }
 
@@ -199,7 +199,7 @@ impl Stream {
         let Some(place) = self.sent_audio.get_mut(index) else { return };
         (place.seq, place.number, place.sent_at) =
             (packet.seq, number, CompactInstant::of(exit.now));
-        place.is_missed = false;
+        place.is_missed = packet.seq < self.newest_audio;
         place.sealed.clear();
         place.sealed.extend_from_slice(sealed);
         self.newest_audio = self.newest_audio.max(packet.seq);

@@ -420,8 +420,8 @@ impl RtpSession {
             repaired: inbound.repaired,
             dropped: self.outbound.take_dropped(),
             traffic: Traffic {
-                up_packets: inbound.packets + inbound.lost,
-                up_missed: inbound.missed,
+                up_packets: inbound.expected,
+                up_missed: inbound.skipped.saturating_sub(inbound.reordered),
                 up_bytes: inbound.bytes,
                 down_packets,
                 down_missed: self.take_down_missed(down_packets),
