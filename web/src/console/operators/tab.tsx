@@ -8,7 +8,8 @@ import { Action, Field, Form, Mark, options } from "../kit/controls";
 import { timeColumn } from "../kit/format";
 import { type TabProps, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
-import { type Operator, ROLES } from "./model";
+import { isSession } from "../login";
+import { type Operator, ROLES, SESSION_PATH, type Session } from "./model";
 import css from "./operators.css" with { type: "text" };
 
 const PATH = "/v1/operators";
@@ -25,6 +26,7 @@ interface Issued {
 export function OperatorsTab({ api, say }: TabProps): JSX.Element {
   const [operators, reload] = usePolled(async () => (await api.get<{ operators?: Operator[] }>(PATH)).operators ?? [], [], say);
   const [issued, setIssued] = useState<Issued>();
+  const [own] = usePolled(async () => (isSession(api.token) ? (await api.get<Session>(SESSION_PATH)).operator.name : ""), [], say, Infinity);
 
   const change = async (name: string, method: "PATCH" | "DELETE", body?: object): Promise<void> => {
     await api.ask(method, `${PATH}/${encodeURIComponent(name)}`, body);
@@ -45,9 +47,10 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
 
   const actions = ({ name, signIn, disabled }: Operator): JSX.Element => (
     <>
-      {signIn === "password" && <Action text={t("resetPassword")} question={t("resetSure")} work={() => resetPassword(name)} say={say} />}
-      <Action text={t(disabled ? "enable" : "disable")} work={() => change(name, "PATCH", { disabled: !disabled })} say={say} />
-      <Action text={t("remove")} question={t("removeSure")} work={() => change(name, "DELETE")} say={say} />
+      {/* Resetting one's own would end this session before the new password is read. */}
+      {signIn === "password" && own !== undefined && name !== own && <Action text={t("resetPassword")} about={name} question={t("resetSure")} work={() => resetPassword(name)} say={say} />}
+      <Action text={t(disabled ? "enable" : "disable")} about={name} work={() => change(name, "PATCH", { disabled: !disabled })} say={say} />
+      <Action text={t("remove")} about={name} question={t("removeSure")} work={() => change(name, "DELETE")} say={say} />
     </>
   );
   const columns: Column<Operator>[] = [

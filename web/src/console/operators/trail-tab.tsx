@@ -19,6 +19,21 @@ const KINDS = ["operator", "token", "backend", "host", "anonymous"] as const;
 const OUTCOMES = ["done", "denied", "failed", "unknown"] as const;
 const LOOKS: Record<Entry["outcome"], Look> = { done: "good", denied: "bad", failed: "neutral", unknown: "neutral" };
 
+/** The words for what operators do most. */
+const ACTION_WORDS = {
+  "POST /v1/console/session": "actionSignIn",
+  "POST /v1/console/oidc/finish": "actionSignIn",
+  "DELETE /v1/console/session": "actionLogOut",
+  "PUT /v1/console/password": "changePassword",
+  "POST /v1/operators": "add",
+  "PATCH /v1/operators/{name}": "actionChangeOperator",
+  "DELETE /v1/operators/{name}": "actionRemoveOperator",
+  "GET /v1/backup": "actionBackup",
+  "RoomService/CreateRoom": "actionOpenRoom",
+  "RoomService/DeleteRoom": "actionCloseRoom",
+  "RoomService/RemoveParticipant": "actionRemoveParticipant",
+} as const;
+
 addStyle(css);
 
 interface Entry {
@@ -102,6 +117,15 @@ async function loadPage(api: Api, filter: Filter, start: string): Promise<Page> 
   return { entries, next };
 }
 
+function ActionName({ action }: { action: string }): JSX.Element {
+  return (
+    <div>
+      {Object.hasOwn(ACTION_WORDS, action) && <div>{t(ACTION_WORDS[action as keyof typeof ACTION_WORDS])}</div>}
+      <code class="wraps" dir="ltr">{action}</code>
+    </div>
+  );
+}
+
 function columns(): Column<Entry>[] {
   const clock = new Intl.DateTimeFormat(locale(), { dateStyle: "medium", timeStyle: "medium" });
   const outcome = ({ outcome, status }: Entry): JSX.Element => (
@@ -114,7 +138,7 @@ function columns(): Column<Entry>[] {
     shownColumn(t("when"), ({ at }) => Number(at), (at) => clock.format(at)),
     { title: t("who"), value: ({ actor, key }) => actor ?? key },
     { title: t("kind"), value: ({ role, kind }) => t(role ?? kind) },
-    { title: t("action"), value: ({ action }) => action, cell: ({ action }) => <code class="wraps" dir="ltr">{action}</code> },
+    { title: t("action"), value: ({ action }) => action, cell: ({ action }) => <ActionName action={action} /> },
     { title: t("target"), value: ({ target }) => target, cell: ({ target }) => <bdi class="wraps">{target}</bdi> },
     { title: t("outcome"), value: (entry) => t(entry.outcome), cell: outcome },
     { title: t("address"), value: ({ address }) => address },
