@@ -92,7 +92,7 @@ scenario("the server decides who draws and what, and only it announces changes",
   assert.equal(await refusal("PUT", "/pages/1/elements/b", pupil, STROKE), "NotPermitted");
 
   assert.equal(await refusal("PATCH", "", host, { drawers: Array.from({ length: 33 }, String) }), "TooMany");
-  assert.equal(await node.counted("stoa_board_changes_refused_total"), 1);
+  assert.match(await (await fetch(`${node.http}/metrics`)).text(), /^stoa_board_changes_refused_total 1$/m);
 
   const upload = (token, body) => fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, { method: "PUT", headers: { authorization: `Bearer ${token}` }, body });
   const image = await listener.page.screenshot({ type: "png" });

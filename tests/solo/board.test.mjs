@@ -24,10 +24,10 @@ const YELLOW = [250, 230, 150];
 
 /** The frames of a file or a stream, each as the share of its pixels that has each of the board's colours. */
 async function colorsOfFrames(input, ...options) {
-  const args = ["-v", "error", "-i", input, ...options, "-an", "-vf", "fps=4,scale=320:180", "-f", "rawvideo", "-pix_fmt", "rgb24", "-"];
+  const args = ["-v", "error", "-i", input, ...options, "-an", "-vf", "fps=4,scale=160:90", "-f", "rawvideo", "-pix_fmt", "rgb24", "-"];
   const { stdout } = await promisify(execFile)("ffmpeg", args, { encoding: "buffer", maxBuffer: 1 << 30, timeout: 60_000 });
 
-  const pixels = 320 * 180;
+  const pixels = 160 * 90;
   return Array.from({ length: stdout.length / (3 * pixels) }, (_, frame) => {
     const shares = { white: 0, red: 0, blue: 0 };
     for (let at = 3 * frame * pixels; at < 3 * (frame + 1) * pixels; at += 3) {

@@ -39,8 +39,11 @@ export class BoardPublisher {
     this.camera?.shoot();
     if (this.isBusy || room.state !== "connected") return;
 
-    // The SDK pauses these tracks unless a host's monitor shows them.
     const others = remoteBoardTracks(room).map(({ publication }) => publication);
+    // Pages draw the board themselves. Only a host's monitor shows these tracks.
+    const isWatched = this.client.call.isHost();
+    for (const other of others) if (other.isDesired !== isWatched) other.setSubscribed(isWatched);
+
     const isWanted = room.isRecording && this.client.board.open === true;
     if (this.camera !== undefined) {
       const own = this.publication();
