@@ -75,7 +75,7 @@ scenario("the server decides who draws and what, and only it announces changes",
   assert.deepEqual(JSON.parse((await listener.event("dataReceived")).text), { version: 1, drawn });
 
   await drawer.run(async () => {
-    for (const topic of ["stoa.board", "after"]) await window.room.localParticipant.publishData(new Uint8Array([49]), { topic, reliable: true });
+    for (const topic of ["stoa.board", "\uFEFFstoa.board", "after"]) await window.room.localParticipant.publishData(new Uint8Array([49]), { topic, reliable: true });
   });
   await listener.event("dataReceived", ({ topic }) => topic === "after");
   assert.deepEqual((await listener.events("dataReceived")).map(({ topic }) => topic), ["stoa.board", "after"]);

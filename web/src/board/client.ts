@@ -124,7 +124,7 @@ export class BoardClient {
   private readonly reload = (): void => void this.replica.reload();
 
   private readonly receive = (payload: Uint8Array, sender?: RemoteParticipant, _kind?: unknown, topic?: string): void => {
-    if (topic === BOARD_TOPIC) this.follow(JSON.parse(new TextDecoder().decode(payload)) as Announcement);
+    if (topic === BOARD_TOPIC && sender === undefined) this.follow(JSON.parse(new TextDecoder().decode(payload)) as Announcement);
     if (topic !== DRAFT_TOPIC || sender === undefined) return;
     if (this.isAllowed(sender.identity) || this.accepted.has(sender.identity)) this.drafts.receive(sender.identity, payload);
   };

@@ -6,6 +6,9 @@ import { type Announcement, applyChange, type BoardState, type Change, type Cont
 
 /** The pause before a request is repeated, and the time that an acknowledged change has to come back. */
 const RETRY_MS = 1_000;
+/** After this many refusals of a read the user is told, and the pause is longer. */
+const QUIET_REFUSALS = 2;
+const REFUSED_RETRY_MS = 30_000;
 /** Most changes that wait to be sent, and most announcements that wait for the board to be read. */
 const WAITING_MAX = 2_000;
 /** The room, or we in it, may be missing for a moment while a node is replaced. */
@@ -66,8 +69,7 @@ export class Replica {
     if (this.early !== undefined) return;
     this.early = [];
 
-    let state: BoardState | undefined;
-    while (state === undefined && !this.isClosed) state = await this.link.read().catch(pause);
+    const state = await this.read();
     if (state === undefined) return;
 
     const early = this.early;
@@ -98,7 +100,11 @@ export class Replica {
 
   /** Shows an edit, and sends it after the earlier ones. */
   edit(edit: Edit): void {
-    if (this.pending.length >= WAITING_MAX) return;
+    if (this.pending.length >= WAITING_MAX) {
+      this.link.refused(new Error("too many changes wait to be sent"));
+      return;
+    }
+
     this.pending.push({ ...edit });
     this.settle();
     void this.sendAll();
@@ -106,6 +112,21 @@ export class Replica {
 
   close(): void {
     this.isClosed = true;
+  }
+
+  /** Undefined if the replica was closed first. A refusal may end too, with a new token. */
+  private async read(): Promise<BoardState | undefined> {
+    let refusals = 0;
+    while (!this.isClosed) {
+      try {
+        return await this.link.read();
+      } catch (error) {
+        if (!mayPass(error)) refusals += 1;
+        if (!mayPass(error) && refusals === QUIET_REFUSALS + 1) this.link.refused(error);
+        await pause(refusals > QUIET_REFUSALS ? REFUSED_RETRY_MS : RETRY_MS);
+      }
+    }
+    return undefined;
   }
 
   private catchUp(version: number): void {
@@ -151,6 +172,6 @@ export function mayPass(error: unknown): boolean {
 }
 
 /** Waits before a request is repeated. */
-export function pause(): Promise<undefined> {
-  return new Promise((resolve) => setTimeout(() => resolve(undefined), RETRY_MS));
+export function pause(ms = RETRY_MS): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -70,6 +70,21 @@ test("an edit is sent again after an outage, and taken back after a refusal", as
   assert.deepEqual([ids(), refusals.length], [[], 1]);
 });
 
+test("a read that stays refused is reported once", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const refusals: unknown[] = [];
+  const refuse = () => Promise.reject(new Refusal(401, "1005", "expired", ""));
+  const replica = new Replica({ read: refuse, send: refuse, changed: () => {}, refused: (error) => refusals.push(error) });
+  void replica.reload();
+
+  for (let round = 0; round < 6; round += 1) {
+    await settled();
+    context.mock.timers.tick(30_000);
+  }
+  replica.close();
+  assert.equal(refusals.length, 1);
+});
+
 test("undo and redo keep to their page", () => {
   const edits: Edit[] = [];
   const history = new UndoHistory((edit) => edits.push(edit));

@@ -51,9 +51,7 @@ pub(super) fn draw(
     let old_bytes = old.as_ref().map_or(0, |old| old.shape.bytes());
     check_space(tx, room, actor, element.shape.bytes().saturating_sub(old_bytes))?;
 
-    if let Some(old) = &old {
-        rows::remove(tx, room, old);
-    }
+    rows::remove(tx, room, old.as_slice());
     rows::insert(tx, room, &element);
     if is_on_screen && !rows::ledger(tx, room).screens.contains(&element.page) {
         rows::change_ledger(tx, room, |ledger| ledger.screens.push(element.page.clone()));
@@ -75,7 +73,7 @@ pub(super) fn erase(
     let Some(element) = rows::element(tx, room, page, id) else { return Ok(()) };
     check_author(actor, &element)?;
 
-    rows::remove(tx, room, &element);
+    rows::remove(tx, room, &[element]);
     rows::announce(tx, room, Change::Erased { page, id });
     Ok(())
 }
@@ -86,9 +84,7 @@ pub(super) fn clear(tx: &mut Transaction<'_>, room: &RoomName, page: &str) {
         return;
     }
 
-    for element in &elements {
-        rows::remove(tx, room, element);
-    }
+    rows::remove(tx, room, &elements);
     rows::announce(tx, room, Change::Cleared { page });
 }
 

@@ -202,9 +202,8 @@ fn delete(tx: &mut Transaction<'_>, room: &RoomName) {
         return;
     }
 
-    for element in elements(tx, room) {
-        rows::remove(tx, room, &element);
-    }
+    let drawn = elements(tx, room);
+    rows::remove(tx, room, &drawn);
     for page in of_room(tx, room).pages {
         blobs::release(tx, &page.slide);
     }

@@ -1,6 +1,6 @@
 //! The tables of whiteboards, and the announcement of their changes.
 
-use alloc::{string::String, vec, vec::Vec};
+use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{id::RoomName, store::View};
 use serde::{Deserialize, Serialize};
@@ -99,9 +99,17 @@ pub(super) fn insert(tx: &mut Transaction<'_>, room: &RoomName, element: &Elemen
     count(tx, room, &element.author, |bytes| bytes + element.shape.bytes());
 }
 
-pub(super) fn remove(tx: &mut Transaction<'_>, room: &RoomName, element: &Element) {
-    ELEMENTS.remove(tx, &key(&[room.as_str(), &element.page, &element.id]));
-    count(tx, room, &element.author, |bytes| bytes.saturating_sub(element.shape.bytes()));
+/// Writes the counts once for each author, because a page may have thousands of elements.
+pub(super) fn remove(tx: &mut Transaction<'_>, room: &RoomName, elements: &[Element]) {
+    let mut freed = BTreeMap::<&str, usize>::new();
+    for element in elements {
+        ELEMENTS.remove(tx, &key(&[room.as_str(), &element.page, &element.id]));
+        *freed.entry(element.author.as_str()).or_default() += element.shape.bytes();
+    }
+
+    for (author, freed) in freed {
+        count(tx, room, author, |bytes| bytes.saturating_sub(freed));
+    }
 }
 
 /// Counts a change and sends it to the room's participants, on the topic `stoa.board`. There is no
