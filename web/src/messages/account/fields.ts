@@ -4,7 +4,7 @@ import { ApiError } from "@stoa/im";
 import { h } from "../../core/dom";
 import type { Problem } from "../../core/problem";
 import { t } from "../../words/messages";
-import { language, locale } from "../../core/words";
+import { language } from "../../core/words";
 import { failureText } from "../failure";
 
 /** The field for a user name. */
@@ -24,6 +24,6 @@ export function problemOf(error: unknown): Problem {
 /** A time to wait, rounded up. */
 export function duration(ms: number): string {
   const seconds = Math.ceil(ms / 1_000);
-  const [unit, length] = seconds < 100 ? ["second", 1] : seconds < 6_000 ? ["minute", 60] : ["hour", 3_600];
-  return Math.ceil(seconds / length).toLocaleString(locale(), { style: "unit", unit });
+  if (seconds < 100) return t("seconds", { count: seconds });
+  return seconds < 6_000 ? t("minutes", { count: Math.ceil(seconds / 60) }) : t("hours", { count: Math.ceil(seconds / 3_600) });
 }
