@@ -30,7 +30,7 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "SendData" => note!(SendDataRequest, "room" = room),
         "RemoveParticipant" => note!(RoomParticipantIdentity, "room" = room, "identity" = identity),
         "UpdateParticipant" => {
-            note!(UpdateParticipantRequest, "room" = room, "identity" = identity)
+            note!(UpdateParticipantRequest, "room" = room, "identity" = identity);
         }
         "MutePublishedTrack" => {
             note!(MuteRoomTrackRequest, "room" = room, "identity" = identity, "track" = track_sid);
@@ -66,7 +66,7 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "DeleteIngress" => note!(DeleteIngressRequest, "ingress" = ingress_id),
         "CreateDispatch" => note!(CreateAgentDispatchRequest, "room" = room, "agent" = agent_name),
         "DeleteDispatch" => {
-            note!(DeleteAgentDispatchRequest, "room" = room, "dispatch" = dispatch_id)
+            note!(DeleteAgentDispatchRequest, "room" = room, "dispatch" = dispatch_id);
         }
         _ => {}
     }
