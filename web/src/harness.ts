@@ -94,7 +94,7 @@ const actions: CallActions = {
   toggleMicrophone: nothing,
   setMicrophone: nothing,
   toggleHand: nothing,
-  react: (emoji) => view.reactions.show(emoji, "You"),
+  react: (emoji) => view.reactions?.show(emoji, "You"),
   toggleCamera: nothing,
   toggleScreen: nothing,
   flipCamera: nothing,

@@ -2,6 +2,9 @@
 
 import type { Stats } from "../stats/collect";
 
+/** The topic of reactions' data messages, whose payload is the emoji. */
+export const REACTION_TOPIC = "stoa.reaction";
+
 /** A panel beside the tiles. */
 export type Panel = "people" | "chat" | "stats";
 

@@ -124,7 +124,7 @@ function startCall(room: Room, ticket: Ticket, request: JoinRequest, sounds: HTM
       meeting?.sent(message);
       view.addMessage(message);
     },
-    reacted: (emoji) => view.reactions.show(emoji, t("you")),
+    reacted: (emoji) => view.reactions?.show(emoji, t("you")),
   });
   const view = new CallView(actions, request.kept);
   const show = (message: Message) => {

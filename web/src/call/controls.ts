@@ -8,10 +8,9 @@ import { randomCode } from "../core/random";
 import { remember } from "../core/remember";
 import type { StatsCollector } from "../stats/collect";
 import { t } from "../words/call";
-import type { CallActions } from "./actions";
+import { type CallActions, REACTION_TOPIC } from "./actions";
 import type { CallDevices, Publications, Use } from "./devices";
 import { HAND, nextTicket } from "./hands";
-import { REACTION_TOPIC } from "./reactions";
 import { displayName, maySend } from "./snapshot";
 
 /** Events from the controls to the page. */

@@ -138,7 +138,7 @@ export class Grid {
     this.element.classList.toggle("duo", duo !== undefined);
     const placed = stage !== undefined ? this.placeStage(area, stage) : duo !== undefined ? placeDuo(area, duo) : this.placeGrid(area);
     this.canvas.style.height = `${placed.height}px`;
-    for (const [key, view] of this.views) view.place(placed.rects.get(key));
+    for (const [key, view] of this.views) view.place(inReadingDirection(placed.rects.get(key), area));
     this.placeHolder(placed.rects.get(ELEMENT));
 
     const hidden = this.tiles.filter(({ key }) => !placed.rects.has(key)).length;
@@ -184,6 +184,11 @@ interface Placed {
 interface Duo {
   own: Tile;
   other: Tile;
+}
+
+/** The layouts run from left to right. */
+function inReadingDirection(rect: Rect | undefined, area: Area): Rect | undefined {
+  return rect !== undefined && document.dir === "rtl" ? { ...rect, x: area.width - rect.x - rect.width } : rect;
 }
 
 function placeDuo(area: Area, duo: Duo): Placed {

@@ -9,6 +9,7 @@ export { Dialog } from "./dialog";
 export { Menu } from "./menu";
 export { menuItems, tileItems } from "./menus";
 export { People } from "./people";
+export { Reactions } from "./reactions";
 export { KeyList, Settings } from "./settings";
 export { SmallWindow, toggleFullScreen } from "./windows";
 

@@ -2,9 +2,6 @@
 
 import { h } from "../core/dom";
 
-/** The topic of their data messages, whose payload is the emoji. */
-export const REACTION_TOPIC = "stoa.reaction";
-
 /** What can be sent. Nothing else is shown, so that reactions cannot carry words. */
 export const REACTIONS = ["👍", "👏", "❤️", "😂", "😮", "🎉"];
 

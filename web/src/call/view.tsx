@@ -21,7 +21,7 @@ import type { MenuRequest } from "./menu";
 import type { MenuName, MenuPage } from "./menus";
 import { type CallModel, canFlip } from "./model";
 import { Mount } from "./mount";
-import { Reactions } from "./reactions";
+import type { Reactions } from "./reactions";
 import { Toasts } from "./toasts";
 import type { SmallWindow } from "./windows";
 
@@ -46,7 +46,8 @@ const PANEL_BUTTONS: Record<Panel, string> = { people: ".count-button", chat: ".
 export class CallView {
   readonly element = h("div", { class: "call" });
   readonly toasts = new Toasts();
-  readonly reactions = new Reactions();
+  /** Undefined until they are loaded. */
+  reactions: Reactions | undefined;
   /** Knows the chat messages that were shown, for those that arrive twice. */
   readonly twins: Twins;
   /** What adds to the page. */
@@ -238,8 +239,8 @@ export class CallView {
               {this.invite("primary")}
             </div>
           )}
-          <Mount element={this.reactions.element} />
-          <Mount element={this.reactions.spoken} />
+          {this.reactions && <Mount element={this.reactions.element} />}
+          {this.reactions && <Mount element={this.reactions.spoken} />}
           <Mount element={this.toasts.element} />
         </div>
         {/* What stays for long stands below the videos, not over them. */}
@@ -337,6 +338,7 @@ export class CallView {
     this.later = later;
     this.chat ??= new later.ChatView();
     this.chat.send = this.actions.sendChat;
+    this.reactions = new later.Reactions();
     this.smallWindow = new later.SmallWindow(() => this.grid.frontVideo());
     this.draw();
   }

@@ -169,7 +169,7 @@ export class LiveControls implements Feature {
     const label = t("liveWatching", { number: audience?.viewers ?? 0 });
     const content = <LiveFigures since={audience?.since} viewers={audience?.viewers ?? 0} />;
     return direct ? (
-      <button type="button" class="live-mark" title={label} aria-label={label} onClick={open}>
+      <button type="button" class="live-mark" title={label} onClick={open}>
         {content}
       </button>
     ) : (

@@ -10,8 +10,8 @@ import type { Ticket } from "../../core/ticket";
 import { rightsOf } from "../../live/broadcast";
 import { LiveControls } from "../../live/controls";
 import css from "../../style/live.css" with { type: "text" };
+import { REACTION_TOPIC } from "../actions";
 import { type CallContext, FEATURES } from "../features";
-import { REACTION_TOPIC } from "../reactions";
 import { displayName } from "../snapshot";
 import type { CallView } from "../view";
 import { captions } from "./captions";
@@ -57,7 +57,7 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   room.on(RoomEvent.DataReceived, (payload, sender, _kind, topic) => {
     if (topic === EGRESS_TOPIC) live.changed();
     if (topic !== REACTION_TOPIC || sender === undefined || payload.length > REACTION_BYTES_MAX) return;
-    view.reactions.show(new TextDecoder().decode(payload), displayName(sender));
+    view.reactions?.show(new TextDecoder().decode(payload), displayName(sender));
   });
 
   view.features = [notices(call), mutedHint(call), captions(call), ...FEATURES.map((start) => start(call)), live, hosting(call)];
