@@ -261,6 +261,21 @@ scenario("an operator mutes and removes a participant, whichever node carries th
   operator.assertSound();
 });
 
+extended("the overview shows a call's people, loss and delay, and a reconnect", shared, async ({ later, room }) => {
+  const node = await StoaNode.start();
+  later({ log: node.log, close: () => node.stop() });
+  const teacher = later(await shared.chromium.join(node, room, "teacher", { publish: ["microphone"] }));
+  later(await shared.chromium.join(node, room, "pupil-1"));
+  const operator = await Operator.at(node, later);
+  await operator.page.bringToFront();
+  await teacher.run(() => window.room.simulateScenario("signal-reconnect"));
+
+  for (const figure of [/Participants\s+2\s/, /Lost packets\s+[\d.]+%/, /Delay\s+[\d.]+ ms/, /Reconnects\s[^L]*top [\d.]+\/min/]) {
+    await until(`the overview to match ${figure}`, async () => figure.test(await operator.text(".plots")));
+  }
+  operator.assertSound();
+});
+
 extended("a question in a list waits for its answer while others come, and keeps the focus", shared, async ({ later, room }) => {
   later(await shared.chromium.join(cluster.nodes.get(1), room, "ada"));
   const operator = await Operator.enters(cluster.nodes.get(1), later);
