@@ -105,10 +105,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let removal = follow_removal(&store, &gateway, &live);
     systemd::ready(Arc::clone(&process), shards.clone());
 
-    tokio::select! {
-        () = drain(&config, &gateway, &gauges, &process, signals) => {}
-        error = failure(&cluster) => return Err(error),
-    }
+    unless_failing(&cluster, drain(&config, &gateway, &gauges, &process, signals)).await?;
     reloader.abort();
     removal.abort();
     transfer_leadership(&cluster).await;
@@ -413,6 +410,17 @@ async fn drain(
     tokio::select! {
         _ = tokio::time::timeout(wait, empty) => {}
         () = signals.next() => tracing::info!("second signal: stopping now"),
+    }
+}
+
+/// Waits for `serving` to end, unless the log fails first.
+async fn unless_failing(
+    cluster: &ClusterHandle,
+    serving: impl Future<Output = ()>,
+) -> anyhow::Result<()> {
+    tokio::select! {
+        () = serving => Ok(()),
+        error = failure(cluster) => Err(error),
     }
 }
 
