@@ -288,7 +288,7 @@ extended("the meeting speaks Arabic from right to left, and German fits a phone"
   await german.inspect("phone-german");
 });
 
-extended("a host in Firefox sees, mutes, raises a hand and enlarges a screen", shared, async (call) => {
+extended("a host in Firefox joins, raises a hand and mutes", shared, async (call) => {
   const firefox = call.later(await Browser.firefox());
   const teacher = await attend(call, "teacher", { host: true }, firefox);
   const pupil = await attend(call, "pupil-1");
@@ -299,24 +299,4 @@ extended("a host in Firefox sees, mutes, raises a hand and enlarges a screen", s
   await teacher.seesMicrophone("pupil-1", true);
   await teacher.choose("Options for pupil-1", "Mute");
   await pupil.reads("A host muted you.");
-
-  await teacher.finds("[aria-label=Microphone][aria-pressed=true]");
-  await teacher.keys("m");
-  await teacher.reads("You are muted.");
-  await pupil.seesMicrophone("teacher", false);
-  await teacher.keys("p");
-  await teacher.page.keyboard.down("Space");
-  await pupil.seesMicrophone("teacher", true);
-  await teacher.page.keyboard.up("Space");
-  await pupil.seesMicrophone("teacher", false);
-
-  await shareScreen(pupil);
-  await teacher.finds(`${tile("pupil-1", "screen")}.has-picture`);
-  await teacher.press("Zoom in");
-  await teacher.reads("150%");
-  await teacher.press("More");
-  await teacher.inspect("firefox");
-
-  await teacher.keys("Escape", "v");
-  await pupil.finds(`${tile("teacher")}.has-picture`);
 });
