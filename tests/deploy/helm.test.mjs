@@ -61,6 +61,7 @@ test("a typo or an impossible value is refused by name", async () => {
   for (const [value, named] of [
     ["replica=3", /'replica'/], ["image.tags=x", /'tags'/], ["resources.request.cpu=1", /'request'/], ["shards=9", /shards/],
     ["tls.port=443", /tls.port/], ["persistence.size=20GB", /persistence.size/], ["publicIPs.a=example.org", /publicIPs/],
+    ["voters=2", /voters/], ["roundTripMs=301", /roundTripMs/], ["region.name=a b", /region.name/], ["region.latitude=50", /longitude/],
   ]) {
     await assert.rejects(helm("install", "stoa", CHART, "--set", value), ({ stderr }) => named.test(stderr), value);
   }

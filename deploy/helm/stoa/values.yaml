@@ -1,5 +1,19 @@
 # One node per machine. Three survive the loss of one.
 replicas: 3
+# How many of them vote, at least 3; the others stand by. 0: the node's default, which is 5.
+voters: 0
+# The longest round trip between two machines, if that is more than 40 ms; at most 300.
+roundTripMs: 0
+
+# Where the nodes are.
+region:
+  # Such as eu-central.
+  name: ""
+  # The URL that /v1/nearest tells anybody who asks. It may use $(POD_NAME) and $(NODE_NAME). Empty: none.
+  publicUrl: ""
+  # In degrees, both or neither.
+  # latitude: 50.1
+  # longitude: 8.7
 
 image:
   # `cargo xtask package` builds it; push it to your registry. The image stoa-mixer adds composite egress.

@@ -71,6 +71,24 @@ spec:
             - {name: STOA_CLUSTER__PEERS, value: "{{ include "stoa.peers" . }}"}
             - {name: STOA_CLUSTER__ADDRESS, value: "$(POD_NAME){{ include "stoa.meshSuffix" . }}"}
             - {name: STOA_CLUSTER__SECRET_FILE, value: /etc/stoa/secret/cluster-secret}
+            {{- with .Values.voters }}
+            - {name: STOA_CLUSTER__VOTERS, value: "{{ . }}"}
+            {{- end }}
+            {{- with .Values.roundTripMs }}
+            - {name: STOA_CLUSTER__ROUND_TRIP_MS, value: "{{ . }}"}
+            {{- end }}
+            {{- with .Values.region }}
+            {{- with .name }}
+            - {name: STOA_CLUSTER__REGION, value: {{ quote . }}}
+            {{- end }}
+            {{- with .publicUrl }}
+            - {name: STOA_CLUSTER__PUBLIC_URL, value: {{ quote . }}}
+            {{- end }}
+            {{- if hasKey . "latitude" }}
+            - {name: STOA_CLUSTER__LATITUDE, value: "{{ .latitude }}"}
+            - {name: STOA_CLUSTER__LONGITUDE, value: "{{ .longitude }}"}
+            {{- end }}
+            {{- end }}
             {{- with .Values.turn.udpPort }}
             - {name: STOA_TURN__UDP_PORT, value: "{{ . }}"}
             {{- end }}
