@@ -34,6 +34,9 @@ pub(crate) enum What {
     /// Calls across three nodes: the relay's delay and costs, bad links, failover, draining. Takes
     /// `--quick`, `--rows 1,2`, and `--programs FOLDER` instead of building.
     Relay,
+    /// CPU time and packets of idle nodes, in clusters of 3 and 15. With `--far 100,250` also
+    /// writes and failover at those round trips.
+    Nodes,
 }
 
 /// A part of what is measured of live streams.
@@ -80,6 +83,7 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
         What::Im => by_loadgen("bench-im", args),
         What::Live => live(args),
         What::Relay => relay(args),
+        What::Nodes => by_browser("bench:nodes", args),
     }
 }
 
