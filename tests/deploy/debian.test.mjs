@@ -6,6 +6,7 @@ import { after, before, test } from "node:test";
 
 import { Browser } from "../harness/browser.mjs";
 import { bootServer, tunnel } from "../harness/container.mjs";
+import { EDGE_KEY } from "../harness/edge.mjs";
 import { film, LibraryClient } from "../harness/library.mjs";
 import { documented } from "../harness/package.mjs";
 import { readClock, recordingIs, Site } from "../harness/pages.mjs";
@@ -23,7 +24,7 @@ after(async () => {
   await network?.close();
 });
 
-const property = (name) => server.sh(`systemctl show --value -p ${name} stoa`);
+const property = (name, unit = "stoa") => server.sh(`systemctl show --value -p ${name} ${unit}`);
 const journal = () => server.sh("journalctl -u stoa -o cat");
 const ready = () => until("the node to be ready", async () => (await fetch(`${node.http}/readyz`)).ok);
 const secondsSince = (start) => `${((performance.now() - start) / 1000).toFixed(1)} s`;
@@ -180,8 +181,31 @@ test("with the packaged drop-in a page is recorded with its audio, by a browser 
   assert.ok(frames.at(-1).isPage && tones.length > 0, `${frames.length} frames, ${tones.length} tones`);
 });
 
-test("removing the package stops the node and keeps its data; purging deletes it", async () => {
+test("an edge runs without the node and its keys, and a package upgrade restarts it", async () => {
+  assert.equal(await property("ActiveState", "stoa-edge"), "inactive");
+  await assert.rejects(server.sh("systemctl start stoa-edge"));
+  assert.deepEqual([await property("ActiveState", "stoa-edge"), await property("ExecMainStatus", "stoa-edge")], ["failed", "78"]);
+
+  await server.sh(`systemctl stop stoa
+    sed -i -E 's/^# (port_base|key = "THE|upstreams)/\\1/; s/THE KEY/${EDGE_KEY}/; s|"https:.*"|"${node.http}"|' /etc/stoa/edge.toml
+    systemctl enable --now stoa-edge`);
+  const readiness = async () => (await fetch(`http://${network.host(1)}:8880/readyz`)).status;
+  assert.equal(await readiness(), 503);
+  await assert.rejects(server.sh(`sudo -u ${await property("User", "stoa-edge")} cat /etc/stoa/keys.toml`), /Permission denied/);
+
+  const earlier = await property("MainPID", "stoa-edge");
+  await server.sh("dpkg -i /mnt/stoa_*.deb");
+  assert.ok(!["0", earlier].includes(await property("MainPID", "stoa-edge")));
+  assert.equal(await property("ActiveState"), "inactive");
+  assert.equal(await server.sh("stat -c '%a %U:%G' /etc/stoa/edge.toml"), "640 root:stoa-edge");
+
+  await restartWith(`Environment=STOA_LIVE__EDGE_KEYS=${EDGE_KEY}`);
+  await until("the edge to have an upstream", async () => (await readiness()) === 200);
+});
+
+test("removing the package stops node and edge and keeps the data; purging deletes it", async () => {
   await server.sh("apt-get remove -qq stoa; test -d /var/lib/stoa/cluster; test -s /etc/stoa/keys.toml");
   assert.equal(await property("MainPID"), "0");
+  assert.equal(await property("MainPID", "stoa-edge"), "0");
   await server.sh("apt-get purge -qq stoa; test ! -e /var/lib/stoa; test ! -e /etc/stoa");
 });

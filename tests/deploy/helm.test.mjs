@@ -62,6 +62,8 @@ test("a typo or an impossible value is refused by name", async () => {
     ["replica=3", /'replica'/], ["image.tags=x", /'tags'/], ["resources.request.cpu=1", /'request'/], ["shards=9", /shards/],
     ["tls.port=443", /tls.port/], ["persistence.size=20GB", /persistence.size/], ["publicIPs.a=example.org", /publicIPs/],
     ["voters=2", /voters/], ["roundTripMs=301", /roundTripMs/], ["region.name=a b", /region.name/], ["region.latitude=50", /longitude/],
+    ["edges.replica=2", /'replica'/], ["edges.upstreams={example.org}", /edges.upstreams/], ["replicas=0", /edges.upstreams/],
+    ["edges.enabled=true,edges.autoscaling.maxReplicas=1", /maxReplicas/],
   ]) {
     await assert.rejects(helm("install", "stoa", CHART, "--set", value), ({ stderr }) => named.test(stderr), value);
   }
@@ -174,4 +176,48 @@ test("one node runs with an existing secret and other ports, of which only media
   const [pod] = await ready(1);
   assert.deepEqual(pod.spec.containers[0].ports.flatMap(({ hostPort }) => hostPort ?? []), [8881, 8882]);
   assert.deepEqual(await rooms(pod, 8880).listRooms(), []);
+});
+
+test("edges find the nodes with a key of their own, which an upgrade keeps", async () => {
+  const old = await ready(1);
+  await helm("upgrade", "small", CHART, "--reuse-values", "--set=edges.enabled=true,edges.replicas=1,edges.portBase=9880");
+  const [node, edge] = await ready(2, old);
+  assert.deepEqual(edge.spec.containers[0].ports.flatMap(({ hostPort }) => hostPort ?? []), [9881, 9882, 9883]);
+  assert.deepEqual(edge.spec.volumes.map(({ name }) => name), ["config"]);
+
+  for (const [service, pod] of [["small-stoa", node], ["small-stoa-edge", edge]]) {
+    const { selector } = (await plane.ok("GET", `${API}/services/${service}`)).spec;
+    const labels = Object.entries(selector).map((label) => label.join("="));
+    assert.equal(await kubectl("get", "pods", `--selector=${labels}`, "--output=name"), `pod/${pod.metadata.name}\n`);
+  }
+
+  const secret = async () => (await plane.ok("GET", `${API}/secrets/small-stoa-edge`)).data;
+  const earlier = await secret();
+  assert.deepEqual(Object.keys(earlier), ["edge-key"]);
+  await helm("upgrade", "small", CHART, "--reuse-values");
+  assert.deepEqual(await secret(), earlier);
+});
+
+test("a release without nodes is a second tier, with TLS and an autoscaler", async () => {
+  const old = await ready(2);
+  const [node, upper] = old;
+  const edges = {
+    enabled: true,
+    replicas: 1,
+    autoscaling: { maxReplicas: 3 },
+    upstreams: [`http://${upper.status.podIP}:9880`, `http://${node.status.podIP}:8880`],
+    existingSecret: "small-stoa-edge",
+    tls: { secretName: "certificate" },
+  };
+  await helm("install", "far", CHART, "--set=replicas=0", `--set-json=edges=${JSON.stringify(edges)}`);
+  const [lower] = await ready(1, old);
+  const kinds = (await helm("get", "manifest", "far")).match(/(?<=^kind: )\w+/gm);
+  assert.deepEqual(kinds.sort(), ["ConfigMap", "Deployment", "HorizontalPodAutoscaler", "PodDisruptionBudget", "Service"]);
+  await plane.run("curl", "--fail", "--cacert", "tls.crt", "--resolve", `stoa.test:8443:${lower.status.podIP}`, "https://stoa.test:8443/readyz");
+
+  const token = await kubelets.exec(node, "stoa", "token", "--identity=me", "--grants=record");
+  await until("the node to list the second tier", async () => {
+    const answer = await fetch(`http://${node.status.podIP}:8880/v1/edges`, { headers: { authorization: `Bearer ${token.trim()}` } });
+    return (await answer.json()).edges.some(({ name, tier }) => name === lower.metadata.name && tier === 2);
+  });
 });

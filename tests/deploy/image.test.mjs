@@ -10,6 +10,7 @@ import { after, before, test } from "node:test";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Container } from "../harness/container.mjs";
+import { EDGE_KEY } from "../harness/edge.mjs";
 import { Network } from "../harness/network.mjs";
 import { ROOT, STOA } from "../harness/node.mjs";
 import { output, packaged, scratch, VERSION } from "../harness/package.mjs";
@@ -77,7 +78,7 @@ test("images and archive have the workspace's version", async () => {
   const folder = scratch();
   await output("tar", ["-xf", files.file(`stoa-${VERSION}-linux-`), "-C", folder, "--strip-components=1"]);
   assert.equal((await output(join(folder, "stoa"), ["--version"])).split(" ")[1], VERSION);
-  assert.match(await readFile(join(folder, "stoa.service"), "utf8"), /^ExecStart=/m);
+  for (const unit of ["stoa.service", "stoa-edge.service"]) assert.match(await readFile(join(folder, unit), "utf8"), /^ExecStart=/m);
   await output("sha256sum", ["--check", "SHA256SUMS"], { cwd: files.folder });
 });
 
@@ -91,6 +92,15 @@ test("one node runs as an ordinary user on a read-only root, and its volume outl
   await node.rooms.createRoom({ name: "kept" });
   assert.equal(await node.close("SIGTERM"), 0);
   await hasRoom(await start(t, service), "kept");
+});
+
+test("the image runs an edge, although its variables are a node's", async (t) => {
+  const [service] = await services("compose.yaml", "stoa");
+  const node = await start(t, { ...service, environment: { ...service.environment, STOA_LIVE__EDGE_KEYS: EDGE_KEY } });
+  const environment = { STOA_EDGE__KEY: EDGE_KEY, STOA_PORT_BASE: 8880, STOA_RTC__NODE_IPS: network.host(1), STOA_DRAIN_S: 60 };
+  const edge = await start(t, { ...service, environment, volumes: [{ source: "unused", target: "/data" }], command: ["edge", "--upstream", node.http] });
+  await ready(edge);
+  assert.equal(await edge.close("SIGTERM"), 0);
 });
 
 test("the mixer's image composites a room", async (t) => {

@@ -43,10 +43,12 @@ test("programs that are missing or of another version are not packaged", async (
   await assert.rejects(packaged("deb", { programs }), { stdout: /is stoa 99.0.0, but Cargo.toml says/ });
 });
 
-test("systemd accepts the unit, and rates its exposure below 2.0", async (t) => {
-  const unit = join(scratch(), "stoa.service");
-  await writeFile(unit, (await readFile(join(ROOT, "deploy/systemd/stoa.service"), "utf8")).replaceAll("/usr/bin/stoa", `"${STOA}"`));
-  // Without this option, an unknown key is only a warning.
-  await output("systemd-analyze", ["verify", "--recursive-errors=no", unit]);
-  t.diagnostic((await output("systemd-analyze", ["security", "--offline=true", "--threshold=19", unit])).split("\n").at(-1));
-});
+for (const name of ["stoa.service", "stoa-edge.service"]) {
+  test(`systemd accepts ${name}, and rates its exposure below 2.0`, async (t) => {
+    const unit = join(scratch(), name);
+    await writeFile(unit, (await readFile(join(ROOT, "deploy/systemd", name), "utf8")).replaceAll("/usr/bin/stoa", `"${STOA}"`));
+    // Without this option, an unknown key is only a warning.
+    await output("systemd-analyze", ["verify", "--recursive-errors=no", unit]);
+    t.diagnostic((await output("systemd-analyze", ["security", "--offline=true", "--threshold=19", unit])).split("\n").at(-1));
+  });
+}

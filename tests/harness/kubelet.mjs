@@ -71,8 +71,9 @@ export class Kubelets {
     const slices = await this.plane.list(`/apis/discovery.k8s.io/v1/namespaces/${this.namespace}/endpointslices`);
     const names = slices.flatMap(({ metadata, endpoints }) => {
       const domain = `${metadata.labels["kubernetes.io/service-name"]}.${this.namespace}.svc`;
-      const published = (endpoints ?? []).filter(({ hostname, conditions }) => hostname && conditions.ready);
-      return published.map(({ hostname, addresses }) => `${addresses[0]} ${hostname}.${domain}\n`);
+      const published = (endpoints ?? []).filter(({ conditions }) => conditions.ready);
+      // Nothing routes cluster IPs here, so a Service's own name leads straight to its pods.
+      return published.map(({ hostname, addresses }) => `${addresses[0]} ${hostname ? `${hostname}.` : ""}${domain}\n`);
     }).join("");
     if (names !== this.names) await writeFile(this.hosts, (this.names = names));
   }
@@ -110,7 +111,18 @@ export class Kubelets {
     script.push(`exec chroot --userspec=${securityContext.runAsUser}:${securityContext.runAsGroup} . "$@"`);
     const shell = ["unshare", "--mount", "sh", "-ec", script.join("\n"), "sh", STOA, this.hosts];
     const command = [...this.network.under(this.machines.get(nodeName)), ...shell, ...container.command];
-    return daemon(command, { cwd: root, env: environment(pod) });
+    return daemon(command, { cwd: root, env: await this.environment(pod) });
+  }
+
+  /** The variables of the image, and of the pod. */
+  async environment(pod) {
+    const env = { PATH: "/usr/sbin:/usr/bin", STOA_DATA: "/data" };
+    for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of pod.spec.containers[0].env) {
+      if (fieldRef) env[name] = fieldRef.fieldPath.split(".").reduce((object, key) => object[key], pod);
+      else if (secretKeyRef) env[name] = atob((await this.plane.ok("GET", `${this.api}/secrets/${secretKeyRef.name}`)).data[secretKeyRef.key]);
+      else env[name] = value.replaceAll(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole);
+    }
+    return env;
   }
 
   /** The folder with a volume's content. */
@@ -137,7 +149,7 @@ export class Kubelets {
   async exec(pod, ...command) {
     const { pid } = this.containers.get(pod.metadata.uid);
     const enter = [`--target=${pid}`, "--net", "--mount", "--root", "--wd"];
-    return (await run("nsenter", [...enter, ...command], { env: environment(pod) })).stdout;
+    return (await run("nsenter", [...enter, ...command], { env: await this.environment(pod) })).stdout;
   }
 
   async close() {
@@ -151,14 +163,4 @@ export function probe(pod, kind) {
   const { path, port } = container[kind].httpGet;
   const { containerPort } = container.ports.find(({ name }) => name === port);
   return fetch(`http://${pod.status.podIP}:${containerPort}${path}`).then(({ ok }) => ok, () => false);
-}
-
-function environment(pod) {
-  const env = { PATH: "/usr/sbin:/usr/bin" };
-  for (const { name, value, valueFrom } of pod.spec.containers[0].env) {
-    env[name] = valueFrom
-      ? valueFrom.fieldRef.fieldPath.split(".").reduce((object, key) => object[key], pod)
-      : value.replaceAll(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole);
-  }
-  return env;
 }

@@ -16,7 +16,7 @@ import { until } from "./wait.mjs";
 const run = promisify(execFile);
 const CONTROLLERS = [
   "statefulset", "disruption", "garbage-collector", "serviceaccount", "endpointslice", "persistentvolume-binder",
-  "persistentvolumeclaim-protection",
+  "persistentvolumeclaim-protection", "deployment", "replicaset",
 ].map((name) => `${name}-controller`);
 const START_MS = 180_000;
 

@@ -1,4 +1,4 @@
-# One node per machine. Three survive the loss of one.
+# One node per machine. Three survive the loss of one. 0: the release has only edges.
 replicas: 3
 # How many of them vote, at least 3; the others stand by. 0: the node's default, which is 5.
 voters: 0
@@ -87,3 +87,50 @@ podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 topologySpreadConstraints: []
+
+# Edges serve live streams to viewers. They share image, imagePullSecrets, hostNetwork, publicIPs and minReadySeconds
+# with the nodes. A value without a comment means what it does above.
+edges:
+  # A change restarts the nodes, which get the edges' key as live.edge_keys.
+  enabled: false
+  # One edge per machine. With autoscaling, the fewest.
+  replicas: 2
+  autoscaling:
+    # 0: off. It needs the metrics server.
+    maxReplicas: 0
+    # The target, as a share of the requested CPU.
+    cpuPercent: 60
+
+  # URLs of nodes or edges elsewhere, the preferred one first. Empty: the nodes of this release.
+  upstreams: []
+  # A Secret with `edge-key` (at least 32 random letters and digits).
+  # Empty: generated. Required without nodes, and with `helm template` and Argo CD.
+  existingSecret: ""
+  # The text of edge.toml, without secrets.
+  config: |
+    [log]
+    json = true
+  extraEnv: []
+
+  # These ports differ from the nodes', so that a machine can run both.
+  portBase: 8880
+  shards: 2
+  tls:
+    # The Service then has HTTPS on port 443, and RTMPS on 1936.
+    secretName: ""
+    port: 8443
+  service:
+    type: ClusterIP
+    annotations: {}
+
+  # The longest wait of a stopping edge for its viewers to leave.
+  drainSeconds: 60
+  resources:
+    requests:
+      cpu: "1"
+      memory: 512Mi
+
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  topologySpreadConstraints: []

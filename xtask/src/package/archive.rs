@@ -9,7 +9,7 @@ use crate::run::at;
 
 const CHART: &str = "deploy/helm/stoa";
 
-/// Packs programs, licences, unit and configuration; returns the file name.
+/// Packs programs, licences, units and configurations; returns the file name.
 pub(super) fn programs(staging: &Staging) -> Result<String> {
     let name = format!("stoa-{VERSION}-linux-{ARCH}");
     staging.copy("input", &format!("archive/{name}"))?;

@@ -12,11 +12,13 @@ use crate::{
 };
 
 /// Files of `deploy/`, and where the package `stoa` installs them.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 7] = [
     ("systemd/stoa.service", "lib/systemd/system/stoa.service"),
+    ("systemd/stoa-edge.service", "lib/systemd/system/stoa-edge.service"),
     ("systemd/page-recording.conf", "usr/share/doc/stoa/page-recording.conf"),
     ("systemd/sysusers.conf", "usr/lib/sysusers.d/stoa.conf"),
     ("systemd/stoa.toml", "etc/stoa/stoa.toml"),
+    ("systemd/edge.toml", "etc/stoa/edge.toml"),
     ("debian/needrestart.conf", "etc/needrestart/conf.d/stoa.conf"),
 ];
 

@@ -33,3 +33,22 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "stoa.hostPort" -}}
 {name: {{ index . 0 }}, containerPort: {{ index . 1 }}, hostPort: {{ index . 1 }}, protocol: {{ index . 2 }}}
 {{- end -}}
+
+{{/* A container's command, which advertises its machine's public address: subcommand, publicIPs. */}}
+{{- define "stoa.command" -}}
+{{- $subcommand := index . 0 -}}
+{{- with index . 1 -}}
+command:
+  - /bin/sh
+  - -c
+  - |
+    case "$NODE_NAME" in
+      {{- range $name, $ip := . }}
+      {{ squote $name }}) export STOA_RTC__NODE_IPS={{ squote $ip }} ;;
+      {{- end }}
+    esac
+    exec /usr/bin/stoa {{ $subcommand }}
+{{- else -}}
+command: [/usr/bin/stoa, {{ $subcommand }}]
+{{- end -}}
+{{- end -}}

@@ -1,3 +1,4 @@
+{{- if .Values.replicas }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,3 +7,4 @@ metadata:
   labels: {{- include "stoa.labels" . | nindent 4 }}
 data:
   stoa.toml: {{ .Values.config | default "" | quote }}
+{{- end }}

@@ -1,3 +1,4 @@
+{{- if .Values.replicas }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -11,3 +12,4 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "stoa.selectorLabels" . | nindent 6 }}
+{{- end }}

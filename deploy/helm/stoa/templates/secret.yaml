@@ -1,4 +1,4 @@
-{{- if not .Values.existingSecret }}
+{{- if and .Values.replicas (not .Values.existingSecret) }}
 {{- $kept := (lookup "v1" "Secret" .Release.Namespace (include "stoa.fullname" .)).data | default dict }}
 apiVersion: v1
 kind: Secret

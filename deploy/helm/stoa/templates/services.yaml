@@ -1,3 +1,4 @@
+{{- if .Values.replicas }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -40,3 +41,4 @@ spec:
   selector: {{- include "stoa.selectorLabels" . | nindent 4 }}
   ports:
     - {name: mesh, port: {{ add .Values.portBase 10 }}, protocol: UDP}
+{{- end }}

@@ -1,3 +1,4 @@
+{{- if .Values.replicas }}
 {{- $base := int .Values.portBase }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -43,20 +44,7 @@ spec:
         - name: stoa
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- with .Values.publicIPs }}
-          command:
-            - /bin/sh
-            - -c
-            - |
-              case "$NODE_NAME" in
-                {{- range $name, $ip := . }}
-                {{ squote $name }}) export STOA_RTC__NODE_IPS={{ squote $ip }} ;;
-                {{- end }}
-              esac
-              exec /usr/bin/stoa serve
-          {{- else }}
-          command: [/usr/bin/stoa, serve]
-          {{- end }}
+          {{- include "stoa.command" (list "serve" .Values.publicIPs) | nindent 10 }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -106,6 +94,9 @@ spec:
             {{- end }}
             {{- with (.Values.live).srtPort }}
             - {name: STOA_LIVE__SRT_PORT, value: "{{ . }}"}
+            {{- end }}
+            {{- if (.Values.edges).enabled }}
+            - {name: STOA_LIVE__EDGE_KEYS, valueFrom: {{ include "stoa.edge.key" . }}}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
@@ -179,3 +170,4 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ .Values.persistence.size }}}
+{{- end }}
