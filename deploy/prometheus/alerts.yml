@@ -1,4 +1,5 @@
-# Alerts for Stoa. Each cluster is one Prometheus job, of any name.
+# Alerts for Stoa. Each cluster is one Prometheus job, of any name, with its edges.
+# Only edges have stoa_edge_linked, which tells them from nodes.
 groups:
   - name: stoa
     rules:
@@ -10,7 +11,9 @@ groups:
           summary: "No leader has a quorum, so joins and messages fail. Bring back a majority of the voters."
 
       - alert: StoaNodeDown
-        expr: up == 0 and on (job, instance) last_over_time(stoa_build_info[1d])
+        expr: |
+          up == 0 and on (job, instance) last_over_time(stoa_build_info[1d])
+          unless on (job, instance) last_over_time(stoa_edge_linked[1d])
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -172,8 +175,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refused its configuration, and may not start with it. Run stoa check."
 
+      - alert: StoaEdgeDown
+        expr: up == 0 and on (job, instance) last_over_time(stoa_edge_linked[1d])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The edge {{ $labels.instance }} does not answer scrapes."
+
+      - alert: StoaEdgeWithoutUpstream
+        expr: stoa_edge_linked == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The edge {{ $labels.instance }} has no upstream, and refuses viewers. Check its key and its network."
+
       - alert: StoaVersionsDiffer
-        expr: count by (job) (count by (job, version) (stoa_build_info)) > 1
+        expr: count by (job) (count by (job, version) (stoa_build_info unless on (job, instance) stoa_edge_linked)) > 1
         for: 1d
         labels: {severity: warning}
         annotations:

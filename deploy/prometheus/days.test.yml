@@ -18,3 +18,12 @@ tests:
     promql_expr_test:
       - {eval_time: 13d, expr: *firing}
       - {eval_time: 14d, expr: *firing, exp_samples: [{labels: '{alertname="StoaFeatureLevelHeld"}', value: 1}]}
+
+  # An edge of another version is no unfinished upgrade of the cluster.
+  - interval: 12h
+    input_series:
+      - {series: 'stoa_build_info{instance="node",version="2"}', values: '1x4'}
+      - {series: 'stoa_build_info{instance="edge",version="1"}', values: '1x4'}
+      - {series: 'stoa_edge_linked{instance="edge"}', values: '1x4'}
+    promql_expr_test:
+      - {eval_time: 2d, expr: *firing}

@@ -184,3 +184,19 @@ tests:
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - {eval_time: 22m, expr: *firing, exp_samples: [{labels: '{alertname="StoaReloadFailed"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="edge"}', values: '1x20 0x20'}
+      - {series: 'stoa_build_info{instance="edge"}', values: '1x20 stale'}
+      - {series: 'stoa_edge_linked{instance="edge"}', values: '1x20 stale'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 40m, expr: *firing, exp_samples: [{labels: '{alertname="StoaEdgeDown"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
+      - {series: 'stoa_edge_linked', values: '1x19 0x20'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 22m, expr: *firing, exp_samples: [{labels: '{alertname="StoaEdgeWithoutUpstream"}', value: 1}]}

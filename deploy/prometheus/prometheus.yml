@@ -1,4 +1,4 @@
-# A Prometheus for one cluster. Scrape every node directly, never through a load balancer.
+# A Prometheus for one cluster. Scrape every node and edge directly, never through a load balancer.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

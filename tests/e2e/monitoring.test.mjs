@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 
 import { Cluster, stoa } from "../harness/cluster.mjs";
 import { daemon } from "../harness/daemon.mjs";
+import { EDGE_KEY, startEdge } from "../harness/edge.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { freeBase } from "../harness/ports.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
@@ -20,8 +21,8 @@ const read = (path) => readFile(join(ROOT, path), "utf8");
 const promtool = (...args) => promisify(execFile)("promtool", args, { cwd: RULES });
 
 /** Starts Prometheus with the shipped configuration, only faster. Returns a function from a query to its values. */
-async function prometheus(cluster, later) {
-  const targets = JSON.stringify(cluster.all.map((node) => `${node.host}:${node.base}`));
+async function prometheus(cluster, edge, later) {
+  const targets = JSON.stringify([...cluster.all, edge].map((node) => `${node.host}:${node.base}`));
   const shipped = await read("deploy/prometheus/prometheus.yml");
   const config = shipped.replaceAll("15s", "1s").replace(/targets: .*/, `targets: ${targets}`);
   assert.doesNotMatch(config, /example/);
@@ -55,12 +56,13 @@ scenario("every alert fires in a rule test, and reads metrics of the manual", {}
   for (const name of alerts.match(/(stoa|process)_\w+/g)) assert.ok(new RegExp(`\`${name.replace("_bucket", "")}\\b`).test(manual), name);
 });
 
-scenario("every panel has data from three nodes, and a lost node is in alerts and logs", {}, async ({ room, later }) => {
-  const env = { STOA_LOG__JSON: "true", STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true" };
+scenario("every panel has data from three nodes and an edge, and a lost node is in alerts and logs", {}, async ({ room, later }) => {
+  const env = { STOA_LOG__JSON: "true", STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_LIVE__EDGE_KEYS: EDGE_KEY };
   const cluster = later(await Cluster.start(3, () => ({ env })));
   const [first, second, third] = cluster.all;
-  const query = await prometheus(cluster, later);
-  await until("three scrapes", async () => (await query("up == 1")).length === 3);
+  const edge = later(await startEdge([third], { dev: false }));
+  const query = await prometheus(cluster, edge, later);
+  await until("four scrapes", async () => (await query("up == 1")).length === 4);
   const ana = later(await PythonParticipant.join(first, room, "ana", { publish: ["microphone"] }));
   const ben = later(await PythonParticipant.join(second, room, "ben"));
   const encoder = later(push(`rtmp://127.0.0.1:${first.base + 11}/live/${room}`));
@@ -68,18 +70,19 @@ scenario("every panel has data from three nodes, and a lost node is in alerts an
   const viewer = await until("playback", () => fetch(`${second.http}/live/${room}.flv`).then((answer) => answer.ok && answer));
   viewer.body.pipeTo(new WritableStream()).catch(() => {});
 
-  const totals = { "Nodes with a leader": 3, Rooms: 1, Participants: 2, Tracks: 1, Subscriptions: 1, Streams: 1, Viewers: 1 };
+  const totals = { "Nodes with a leader": 3, "Nodes by version": 3, Edges: 1, Rooms: 1, Participants: 2, Tracks: 1, Subscriptions: 1, Streams: 1, Viewers: 1 };
   for await (const { title, expr, legendFormat = "" } of panelQueries()) {
     const fits = ({ value }) => (title in totals ? value === totals[title] : Number.isFinite(value));
     const { labels } = await until(`${title}: ${expr}`, async () => (await query(expr)).find(fits));
     for (const [, label] of legendFormat.matchAll(/{{(\w+)}}/g)) assert.ok(labels[label], `${title} has no label ${label}`);
   }
   await Promise.all([ana, ben, encoder].map((client) => client.close()));
+  assert.deepEqual(await query(`ALERTS{instance="${edge.host}:${edge.base}"}`), []);
 
   const lines = (message) => first.log.filter((line) => line.includes(message)).map((line) => JSON.parse(line).fields);
   const logged = (message) => until(message, () => lines(message).find(({ node }) => node === 3));
   await third.end();
-  for (const alert of ["StoaNodeDown", "StoaNodeNotReached"]) await until(alert, async () => (await query(`ALERTS{alertname="${alert}"}`)).length);
+  for (const alert of ["StoaNodeDown", "StoaNodeNotReached", "StoaEdgeWithoutUpstream"]) await until(alert, async () => (await query(`ALERTS{alertname="${alert}"}`)).length);
   await logged("node unreachable");
   await until("the removal", () => stoa("cluster", "remove", "--url", first.http, "--node", "3").then(() => true));
   assert.ok((await logged("removing a node")).by);
