@@ -9,6 +9,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { backendToken, Chatter, logIn, ok, rest, signUp } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
+import { EDGE_KEY, startEdge } from "../harness/edge.mjs";
 import { film, LibraryClient } from "../harness/library.mjs";
 import { KEY, SECRET, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -20,7 +21,7 @@ const PHONE = { width: 360, height: 740 };
 let cluster;
 
 before(async () => {
-  const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" };
+  const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true", STOA_LIVE__EDGE_KEYS: EDGE_KEY };
   cluster = await Cluster.start(3, () => ({ env }));
 });
 after(() => cluster?.close());
@@ -380,7 +381,7 @@ async function viewer(node, stream) {
   return { ended, close: async () => leaving.abort() };
 }
 
-scenario("an operator forwards a stream, sees its viewers on all nodes, and bans them and the stream", shared, async ({ room, later }) => {
+scenario("an operator forwards a stream, sees its viewers on all nodes and edges, and bans them and the stream", shared, async ({ room, later }) => {
   const [first, second, third] = cluster.all;
   const operator = await Operator.enters(third, later);
   await operator.press("Live", "nav");
@@ -401,6 +402,19 @@ scenario("an operator forwards a stream, sees its viewers on all nodes, and bans
   await within("the viewers to be disconnected", Promise.all(viewers.map(({ ended }) => ended)));
   await operator.press("Lift", streamTable("Bans"));
   await operator.reads("Nobody is banned.", streamTable("Bans"));
+
+  await operator.page.click(".stream > a");
+  await operator.rowReads(room, "Live", "live");
+  assert.doesNotMatch(await operator.text(), /Edges/);
+  const upper = later(await startEdge([second], { dev: false, name: "upper" }));
+  const lower = later(await startEdge([upper], { dev: false, name: "<b>lower</b>" }));
+  later(await viewer(lower, room));
+  await until("the tree of edges", async () => {
+    const table = await operator.text("table[aria-label=Edges]");
+    return /upper Node 2 up 1 0 1 .*<b>lower<\/b> upper up 1 1 1 /.test(table.replaceAll(/[\s\p{Cf}]+/gu, " "));
+  });
+  await operator.inspect("edges");
+  await operator.page.click(`${operator.row(room, "Live")} a`);
 
   await operator.submit("Ban", { Whom: "the stream's publishers" });
   await within("the encoder to be disconnected", publisher.ended);

@@ -1,4 +1,4 @@
-// The live streams of the cluster and their bans, or one stream.
+// The live streams of the cluster, its edges and its bans, or one stream.
 
 import type { JSX } from "preact";
 import { t } from "../words/console-tabs";
@@ -9,6 +9,7 @@ import { stateColumn } from "./kit/states";
 import { type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { Bans } from "./live/bans";
+import { Edges } from "./live/edges";
 import type { LiveStream } from "./live/model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./live/parts";
 import { StreamView } from "./live/stream_view";
@@ -43,6 +44,7 @@ function AllStreams({ api, say }: TabProps): JSX.Element {
       <Form action={t("open")} work={(value) => location.assign(`#live/${value("stream")}`)} say={say}>
         <Field label={t("anyStream")}><input name="stream" required pattern={NAME_PATTERN} autocapitalize="none" /></Field>
       </Form>
+      <Edges api={api} say={say} />
       <Bans api={api} say={say} />
     </>
   );

@@ -1,0 +1,52 @@
+// The cluster's edges, each below its upstream.
+
+import type { JSX } from "preact";
+import { type Api, Refusal } from "../../core/api";
+import { t } from "../../words/console-tabs";
+import { countColumn, Detail, listed, Short, shortColumn } from "../kit/parts";
+import { stateColumn } from "../kit/states";
+import { type Say, usePolled } from "../kit/tab";
+import { type Column, Table } from "../kit/table";
+import { type Edge, type EdgeRow, edgeTree } from "./edge_tree";
+
+interface EdgeList {
+  edges: Edge[];
+  unreachedNodes: number[];
+}
+
+/** The table of edges, or nothing if there are none. */
+export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null {
+  const [list] = usePolled(() => loadEdges(api), [], say);
+  if (list === undefined || list.edges.length === 0) return null;
+
+  const columns: Column<EdgeRow>[] = [
+    { title: t("name"), value: ({ name }) => name, cell: indentedName },
+    shortColumn(t("upstream"), ({ upstreamName, upstream, node }) => upstreamName ?? upstream ?? t("upstreamNode", { node: String(node) })),
+    stateColumn(t("state"), ({ draining }) => (draining ? "stopping" : "up")),
+    countColumn(t("streams"), ({ streams }) => streams),
+    countColumn(t("viewers"), ({ viewers }) => viewers),
+    countColumn(t("withEdgesBehind"), ({ totalViewers }) => totalViewers),
+    shortColumn(t("version"), ({ version }) => version),
+  ];
+
+  return (
+    <Detail title={t("edges")}>
+      {list.unreachedNodes.length > 0 && <p class="about">{t("edgesMissing", { nodes: listed(list.unreachedNodes) })}</p>}
+      <Table label={t("edges")} columns={columns} rows={edgeTree(list.edges)} rowKey={({ id }) => id} empty="" />
+    </Detail>
+  );
+}
+
+async function loadEdges(api: Api): Promise<EdgeList | undefined> {
+  try {
+    return await api.get<EdgeList>("/v1/edges");
+  } catch (error) {
+    // During an upgrade, the console may have failed over to a node from before edges.
+    if (error instanceof Refusal && error.status === 404) return undefined;
+    throw error;
+  }
+}
+
+function indentedName({ name, depth }: EdgeRow): JSX.Element {
+  return <div class={depth === 0 ? "edge-name" : "edge-name behind"} style={{ "--depth": String(depth) }}><Short text={name} /></div>;
+}
