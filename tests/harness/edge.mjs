@@ -65,3 +65,18 @@ export async function startEdge(upstreams, options = {}) {
   }
   return edge;
 }
+
+/**
+ * A metric of a node or an edge, summed over its labels.
+ *
+ * @param {{http: string}} server
+ * @param {string} name
+ * @returns {Promise<number>}
+ */
+export async function metric(server, name) {
+  const text = await (await fetch(`${server.http}/metrics`)).text();
+  if (!text.includes(name)) throw new Error(`${server.http} has no metric ${name}`);
+
+  const samples = text.matchAll(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, "gm"));
+  return [...samples].reduce((sum, [, value]) => sum + Number(value), 0);
+}
