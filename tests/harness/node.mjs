@@ -34,12 +34,12 @@ export class StoaNode {
    * Starts a node with its own data folder; `config` is TOML. `host` is where it is reached, `under` a command that
    * runs it.
    */
-  static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data, program = STOA } = {}) {
+  static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data, program = STOA, startsWithinMs } = {}) {
     if (!existsSync(program)) throw new Error(`${program} is not built: run cargo build -p stoa`);
     const node = new StoaNode();
     node.data = data ?? await mkdtemp(join(tmpdir(), "stoa-e2e-"));
     node.base = await freeBase();
-    Object.assign(node, { env, host, under, program });
+    Object.assign(node, { env, host, under, program, startsWithinMs });
     node.args = ["serve", ...(dev ? ["--dev"] : []), "--port-base", `${node.base}`, "--data", join(node.data, "data")];
     if (config) {
       await writeFile(join(node.data, "stoa.toml"), config);
@@ -93,7 +93,7 @@ export class StoaNode {
         throw Object.assign(new Error(`the node ended by itself:\n${this.tail()}`), { fatal: true });
       }
       return (await fetch(`${this.http}/${ready ? "readyz" : "healthz"}`)).ok;
-    });
+    }, this.startsWithinMs);
   }
 
   /** Ends the process by a signal and waits for its end; returns its exit code. */

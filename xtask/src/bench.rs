@@ -24,6 +24,9 @@ pub(crate) enum What {
     Join,
     /// Chat on one node and three: throughput, latencies, memory, fail-over, catching up, restart.
     Im,
+    /// A node with a long history: its start, the cost of a message, and a backup and a new node
+    /// under writes. Takes `--messages N`, `--only cost,backup,join` and `--keep FOLDER`.
+    History,
     /// Video and audio quality of calls over bad links, in virtual time.
     Media,
     /// The same of real browsers over such links.
@@ -81,6 +84,7 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
         What::Media => media(args),
         What::Links => links(args),
         What::Im => by_loadgen("bench-im", args),
+        What::History => by_browser("bench:history", args),
         What::Live => live(args),
         What::Relay => relay(args),
         What::Nodes => by_browser("bench:nodes", args),
