@@ -38,7 +38,8 @@ impl Shard {
         let Some(peer) = self.peers.get_mut(index) else { return missing };
         let Some(connection) = self.connections.get_mut(peer.downlink()) else { return missing };
         for subscription in &mut peer.subscriptions {
-            if !subscription.needs_section() {
+            // A track that is being withdrawn waits for a description, not for another section.
+            if !subscription.needs_section() || connection.is_withdrawing(subscription.track) {
                 continue;
             }
             if connection.assign(subscription.kind, occupant(subscription), grow) {

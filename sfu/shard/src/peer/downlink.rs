@@ -105,8 +105,20 @@ impl Downlink {
         }
     }
 
+    /// Whether a track has left a section in which the client still knows it. It must not come back
+    /// before a description without it: the SDK may have dropped it, and would get no new `track`
+    /// event for a section that looks unchanged.
+    pub(super) fn is_withdrawing(&self, track: TrackKey) -> bool {
+        let mut named = self.sections.iter().filter(|section| section.signalled == Some(track));
+        named.any(|section| section.occupant.as_ref().is_none_or(|other| other.track != track))
+    }
+
     /// Puts a track into a free section; `grow` makes one with the next offer if none is free.
     pub(super) fn assign(&mut self, kind: MediaKind, occupant: SectionTrack, grow: bool) -> bool {
+        if self.is_withdrawing(occupant.track) {
+            return false;
+        }
+
         let free = |s: &&mut Section| s.kind == kind && s.occupant.is_none() && !s.closed;
         if let Some(section) = self.sections.iter_mut().find(free) {
             section.occupant = Some(occupant);
@@ -428,4 +440,27 @@ fn payload_types(rtc: &Rtc, mid: str0m::media::Mid) -> Option<[Option<Types>; CO
         }
     }
     Some(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_track_comes_back_only_after_a_description_without_it() {
+        let track = TrackKey(1);
+        let msid = TrackNames { stream: "PA_1|camera".into(), track: "TR_1".into() };
+        let occupant = SectionTrack { track, msid, stereo: false, is_encrypted: false };
+        let mut downlink = Downlink::default();
+        downlink.add("0".into(), Mid::new("0").unwrap(), MediaKind::Audio, Some(occupant.clone()));
+        downlink.mark_signalled();
+
+        downlink.release(track);
+        assert!(!downlink.assign(MediaKind::Audio, occupant.clone(), true));
+        assert!(downlink.is_stale());
+
+        downlink.mark_signalled();
+        assert!(downlink.assign(MediaKind::Audio, occupant, false));
+        assert!(downlink.is_stale());
+    }
 }

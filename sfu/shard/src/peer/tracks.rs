@@ -33,6 +33,11 @@ impl Connection {
         self.downlink.assign(kind, occupant, grow)
     }
 
+    /// See [`super::downlink::Downlink::is_withdrawing`].
+    pub(crate) fn is_withdrawing(&self, track: TrackKey) -> bool {
+        self.downlink.is_withdrawing(track)
+    }
+
     /// Takes a track out of its section.
     pub(crate) fn release(&mut self, track: TrackKey) {
         self.downlink.release(track);
