@@ -4,7 +4,7 @@ use std::{
     collections::VecDeque,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering::SeqCst},
+        atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
         mpsc::{self, SyncSender, TryRecvError, TrySendError, sync_channel},
     },
 };
@@ -14,8 +14,7 @@ use proto::media::Delivery;
 
 use crate::api::Command;
 
-/// Commands that wait for a shard at most. A larger queue hides overload, a smaller one refuses
-/// join bursts.
+/// Commands that wait for a shard before lossy messages are refused and the others overflow.
 pub const COMMANDS_MAX: usize = 4096;
 
 /// The shard's command queue is full, or its thread has ended; the command comes back.
@@ -23,9 +22,11 @@ pub const COMMANDS_MAX: usize = 4096;
 #[error("media thread queue is full or closed")]
 pub struct Overloaded(pub Box<Command>);
 
-/// Reliable data messages that wait beyond the queue at most. Their senders are held back, each
-/// after a few dozen.
+/// Commands that wait beyond the queue at most. A new track brings one for each subscriber at once.
+/// The senders of reliable messages are held back, each after a few dozen.
 const OVERFLOW_MAX: usize = 65_536;
+/// Most bytes of descriptions and candidates among them, whose senders are not held back.
+const OVERFLOW_SDP_BYTES_MAX: usize = 64 << 20;
 
 /// The node's end.
 #[derive(Clone, Debug)]
@@ -41,13 +42,14 @@ pub(crate) struct Receiver {
     late: Arc<Overflow>,
 }
 
-/// Reliable data messages that found the queue full: they were already acknowledged to their
-/// sender.
+/// Commands that found the queue full, and that nobody would repeat.
 #[derive(Debug, Default)]
 struct Overflow {
-    messages: Mutex<VecDeque<Command>>,
+    commands: Mutex<VecDeque<Command>>,
     /// There are some, or were a moment ago; later ones go behind them.
     is_used: AtomicBool,
+    /// The sum of their [`sdp_bytes`]; changed only under the lock.
+    sdp_bytes: AtomicUsize,
 }
 
 pub(crate) fn channel() -> (Sender, Receiver) {
@@ -59,7 +61,11 @@ pub(crate) fn channel() -> (Sender, Receiver) {
 impl Sender {
     /// Hands a command over without waiting.
     pub(crate) fn send(&self, command: Command) -> Result<(), Overloaded> {
-        if !matches!(command, Command::Send { delivery: Delivery::Reliable, .. }) {
+        if matches!(command, Command::Send { delivery: Delivery::Lossy, .. }) {
+            // The overflow is read only when the queue is empty, which these must not prevent.
+            if self.late.is_used.load(SeqCst) {
+                return Err(Overloaded(Box::new(command)));
+            }
             return self.queue.try_send(command).map_err(refused);
         }
         let command = if self.late.is_used.load(SeqCst) {
@@ -71,13 +77,23 @@ impl Sender {
                 Err(error @ TrySendError::Disconnected(_)) => return Err(refused(error)),
             }
         };
-        let mut messages = self.late.messages();
-        if messages.len() >= OVERFLOW_MAX {
+        let mut commands = self.late.commands();
+        let bytes = self.late.sdp_bytes.load(SeqCst) + sdp_bytes(&command);
+        if commands.len() >= OVERFLOW_MAX || bytes > OVERFLOW_SDP_BYTES_MAX {
             return Err(Overloaded(Box::new(command)));
         }
-        messages.push_back(command);
+        commands.push_back(command);
+        self.late.sdp_bytes.store(bytes, SeqCst);
         self.late.is_used.store(true, SeqCst);
         Ok(())
+    }
+}
+
+fn sdp_bytes(command: &Command) -> usize {
+    match command {
+        Command::Offer { sdp, .. } | Command::Answer { sdp, .. } => sdp.len(),
+        Command::Candidate { candidate, .. } => candidate.len(),
+        _ => 0,
     }
 }
 
@@ -91,9 +107,14 @@ impl Receiver {
     pub(crate) fn next(&self) -> Result<Command, TryRecvError> {
         match self.queue.try_recv() {
             Err(TryRecvError::Empty) if self.late.is_used.load(SeqCst) => {
-                let mut messages = self.late.messages();
-                let next = messages.pop_front();
-                self.late.is_used.store(!messages.is_empty(), SeqCst);
+                let mut commands = self.late.commands();
+                // The queue may have filled and overflowed since it was found empty.
+                if let Ok(earlier) = self.queue.try_recv() {
+                    return Ok(earlier);
+                }
+                let next = commands.pop_front();
+                self.late.sdp_bytes.fetch_sub(next.as_ref().map_or(0, sdp_bytes), SeqCst);
+                self.late.is_used.store(!commands.is_empty(), SeqCst);
                 next.ok_or(TryRecvError::Empty)
             }
             next => next,
@@ -102,14 +123,15 @@ impl Receiver {
 }
 
 impl Overflow {
-    fn messages(&self) -> MutexGuard<'_, VecDeque<Command>> {
-        self.messages.lock()
+    fn commands(&self) -> MutexGuard<'_, VecDeque<Command>> {
+        self.commands.lock()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use proto::id::PeerId;
 
     use super::*;
 
@@ -120,11 +142,33 @@ mod tests {
     }
 
     #[test]
-    fn reliable_messages_wait_in_order_where_other_commands_are_refused() {
+    fn a_command_for_each_peer_of_the_largest_room_waits_in_order_but_sdp_is_bounded() {
+        let (sender, receiver) = channel();
+        let peers = (0..proto::room::model::PARTICIPANTS_MAX).map(|peer| PeerId(peer.into()));
+        peers.clone().for_each(|peer| sender.send(Command::Close { peer }).unwrap());
+        let answer = |bytes| Command::Answer { peer: PeerId(0), sdp: "v".repeat(bytes) };
+        assert!(sender.send(answer(OVERFLOW_SDP_BYTES_MAX)).is_ok());
+        assert!(sender.send(answer(1)).is_err());
+
+        for next in peers {
+            assert!(matches!(receiver.next(), Ok(Command::Close { peer }) if peer == next));
+        }
+        assert!(receiver.next().is_ok());
+        assert_eq!(sender.late.sdp_bytes.load(SeqCst), 0);
+    }
+
+    #[test]
+    fn reliable_messages_wait_in_order_where_lossy_ones_are_refused() {
         const MESSAGES: usize = COMMANDS_MAX + 100;
         let (sender, receiver) = channel();
         (0..MESSAGES).for_each(|number| sender.send(message(number)).unwrap());
-        assert!(sender.send(Command::Stop).is_err());
+        let lossy = Command::Send {
+            peers: Vec::new(),
+            delivery: Delivery::Lossy,
+            payload: Bytes::new(),
+            may_miss: true,
+        };
+        assert!(sender.send(lossy).is_err());
         for number in 0..MESSAGES {
             if number == COMMANDS_MAX / 2 {
                 sender.send(message(MESSAGES)).unwrap();
