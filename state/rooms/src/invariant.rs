@@ -1,6 +1,8 @@
 //! Invariants that hold after every command. On a violation a replica must stop rather than spread
 //! it.
 
+use alloc::collections::BTreeMap;
+
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     room::{
@@ -132,12 +134,17 @@ impl Rooms {
         within(room.roster.len(), MEMBERS_MAX)?;
         let mut counts = MemberCounts::default();
         let mut tracks = 0;
+        let mut hosts = BTreeMap::new();
         for (identity, member) in room.roster.iter() {
             find_broken_member(room, identity, member)?;
             counts.add(member);
+            *hosts.entry(member.participant.node).or_insert(0_usize) += 1;
             tracks += member.participant.publications.len();
         }
-        if counts != room.roster.counts() || tracks != room.roster.owners().len() {
+        if counts != room.roster.counts()
+            || tracks != room.roster.owners().len()
+            || !room.roster.hosts().eq(hosts)
+        {
             return Err(Violation::Miscounted { room: name.clone() });
         }
         Ok(())
@@ -151,7 +158,9 @@ fn find_broken_member(room: &OpenRoom, key: &Identity, member: &Member) -> Resul
     within(exceptions.len(), EXCEPTIONS_MAX)?;
     within(participant.publications.len(), PUBLICATIONS_MAX)?;
     let is_gone = participant.state == ParticipantState::Disconnected;
-    if participant.identity != *key || is_gone || participant.joined_at < room.created_at {
+    let is_filed =
+        participant.identity == *key && room.roster.identity_of(&participant.sid).is_some();
+    if !is_filed || is_gone || participant.joined_at < room.created_at {
         return Err(Violation::ParticipantMisfiled { identity: key.clone() });
     }
     for (track, publication) in &participant.publications {

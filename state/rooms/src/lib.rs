@@ -229,11 +229,12 @@ impl Rooms {
     /// The nodes that host at least one participant.
     #[must_use]
     pub fn hosting_nodes(&self) -> BTreeSet<NodeId> {
-        let rooms = self.rooms.values();
-        rooms
-            .flat_map(|room| room.roster.participants())
-            .map(|participant| participant.node)
-            .collect()
+        self.rooms.values().flat_map(|room| room.roster.hosts()).map(|(node, _)| node).collect()
+    }
+
+    /// The nodes that host a room's participants, and how many each.
+    pub fn hosts(&self, room: &RoomName) -> impl Iterator<Item = (NodeId, usize)> {
+        self.rooms.get(room).into_iter().flat_map(|room| room.roster.hosts())
     }
 
     /// Every published track of a room with its owner, by sid; none if it is not open.
@@ -279,8 +280,7 @@ impl Rooms {
     /// Whose session this is.
     #[must_use]
     pub fn identity_of(&self, room: &RoomName, sid: &ParticipantSid) -> Option<Identity> {
-        let found = self.participants(room).find(|participant| participant.sid == *sid);
-        found.map(|participant| participant.identity.clone())
+        self.rooms.get(room)?.roster.identity_of(sid).cloned()
     }
 
     /// A published track and its owner.

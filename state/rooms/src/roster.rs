@@ -7,7 +7,7 @@ use alloc::{
 
 use proto::{
     grant::ParticipantKind,
-    id::{Identity, ParticipantSid, TrackSid},
+    id::{Identity, NodeId, ParticipantSid, TrackSid},
     room::{DataTrack, Participant, Publication, Reject},
 };
 use serde::{Deserialize, Serialize, Serializer};
@@ -69,6 +69,10 @@ pub(crate) struct Roster {
     /// The members that the end of a track may change. An index by track would multiply the memory
     /// that clients can fill with exceptions.
     choosers: SharedSet<Identity>,
+    /// The identity of each session. A set of pairs, as no rule makes sids unique.
+    sessions: SharedSet<(ParticipantSid, Identity)>,
+    /// The number of members on each node that has any.
+    hosts: SharedMap<NodeId, usize>,
     counts: MemberCounts,
 }
 
@@ -119,6 +123,18 @@ impl Roster {
             .ok_or_else(|| not_found(identity))
     }
 
+    /// Whose session this is.
+    pub(crate) fn identity_of(&self, sid: &ParticipantSid) -> Option<&Identity> {
+        let first = (sid.clone(), Identity::from(""));
+        let (found, identity) = self.sessions.range(first..).next()?;
+        (found == sid).then_some(identity)
+    }
+
+    /// The nodes that host members, and how many each.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = (NodeId, usize)> {
+        self.hosts.iter().map(|(node, members)| (*node, *members))
+    }
+
     /// The publisher of `track`.
     pub(crate) fn owner(&self, track: &TrackSid) -> Option<&Identity> {
         self.owners.get(track)
@@ -153,6 +169,8 @@ impl Roster {
 
     fn insert_as(&mut self, identity: Identity, member: Member) {
         self.counts.add(&member);
+        self.count_hosted(member.participant.node, 1);
+        self.sessions.insert((member.participant.sid.clone(), identity.clone()));
         for track in member.participant.publications.keys() {
             self.owners.insert(track.clone(), identity.clone());
         }
@@ -166,6 +184,8 @@ impl Roster {
     pub(crate) fn remove(&mut self, identity: &Identity) -> Option<Participant> {
         let member = self.members.remove(identity)?;
         self.counts.subtract(&member);
+        self.count_hosted(member.participant.node, -1);
+        self.sessions.remove(&(member.participant.sid.clone(), identity.clone()));
         self.choosers.remove(identity);
 
         let participant = member.participant;
@@ -178,7 +198,7 @@ impl Roster {
 
     /// Changes a participant, raises its version and returns it as it is then.
     ///
-    /// `change` leaves identity and the set of publications alone.
+    /// `change` leaves identity, sid and the set of publications alone.
     pub(crate) fn change(
         &mut self,
         identity: &Identity,
@@ -268,7 +288,9 @@ impl Roster {
     ) -> Result<T, Reject> {
         let member = self.members.get_mut(identity).ok_or_else(|| not_found(identity))?;
         self.counts.subtract(member);
+        let old_host = member.participant.node;
         let output = edit(member);
+        let new_host = member.participant.node;
         self.counts.add(member);
 
         if member.is_chooser() {
@@ -276,7 +298,18 @@ impl Roster {
         } else {
             self.choosers.remove(identity);
         }
+        if new_host != old_host {
+            self.count_hosted(old_host, -1);
+            self.count_hosted(new_host, 1);
+        }
         Ok(output)
+    }
+
+    fn count_hosted(&mut self, node: NodeId, change: isize) {
+        match self.hosts.get(&node).unwrap_or(&0).saturating_add_signed(change) {
+            0 => self.hosts.remove(&node),
+            members => self.hosts.insert(node, members),
+        };
     }
 
     /// Changes the choosers that are concerned. The others are neither copied nor written.
