@@ -10,7 +10,7 @@ use proto::{
     room::{Device, LeaveReason, Participant, RoomSettings, command::TokenDates},
 };
 use rooms_signal::node_api::{
-    Call, Join, Joined, Message, Pc, PublishIntent, Request, SessionEvent,
+    Call, Join, Joined, Message, Pc, PublishIntent, Request, RosterEntry, SessionEvent,
 };
 use rooms_whip::{
     offer::{Offer, ice_of, restarted},
@@ -182,7 +182,7 @@ impl WhipResource {
             published: BTreeMap::new(),
             refused: BTreeSet::new(),
             viewer,
-            roster: others.into_iter().map(|other| (other.sid.clone(), other)).collect(),
+            roster: publishers(&others).collect(),
             done: false,
             over: false,
         })
@@ -327,17 +327,10 @@ impl WhipResource {
             SessionEvent::SectionsNeeded { audio, video } => {
                 self.negotiation.on_sections_needed(audio, video);
             }
-            SessionEvent::Participants(changed) => {
-                for participant in changed {
-                    if participant.sid != self.sid {
-                        self.roster.insert(participant.sid.clone(), participant);
-                    }
-                }
-            }
-            SessionEvent::Left(left) => {
-                for (participant, _) in left {
-                    self.roster.remove(&participant.sid);
-                }
+            SessionEvent::Roster(changes) => {
+                self.roster.retain(|_, publisher| !changes.contains(&publisher.identity));
+                let others = changes.present().filter(|other| other.sid != self.sid);
+                self.roster.extend(publishers(others));
             }
             SessionEvent::SubscriptionRefused { track, refusal } => {
                 tracing::info!(participant = %self.sid, %track, code = %refusal.code, "subscription refused");
@@ -350,7 +343,7 @@ impl WhipResource {
             SessionEvent::Moved(moved) => {
                 self.room = moved.room.name;
                 self.sid = moved.participant.sid;
-                self.roster = moved.others.into_iter().map(|p| (p.sid.clone(), p)).collect();
+                self.roster = publishers(&moved.others).collect();
             }
             SessionEvent::Leave(leave) => {
                 tracing::info!(participant = %self.sid, reason = ?leave.reason, "WHIP/WHEP session ended by the node");
@@ -361,6 +354,7 @@ impl WhipResource {
             | SessionEvent::Offer { .. }
             | SessionEvent::NegotiationRefused { .. }
             | SessionEvent::Muted { .. }
+            | SessionEvent::OwnParticipant(_)
             | SessionEvent::Room(_)
             | SessionEvent::Permission(_)
             | SessionEvent::Speakers(_)
@@ -494,4 +488,12 @@ impl WhipResource {
     fn etag(&self) -> String {
         format!("\"ice-{}\"", self.negotiation.generation)
     }
+}
+
+/// The part of a roster that a viewer chooses from. It need not copy thousands of listeners.
+fn publishers<'a>(
+    entries: impl IntoIterator<Item = &'a RosterEntry>,
+) -> impl Iterator<Item = (ParticipantSid, Participant)> {
+    let publishers = entries.into_iter().filter(|entry| entry.is_publisher());
+    publishers.map(|entry| (entry.sid.clone(), Participant::clone(entry)))
 }

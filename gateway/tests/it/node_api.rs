@@ -11,9 +11,7 @@ use proto::{
     room::{Participant, Room, RoomSettings},
     time::LogTime,
 };
-use rooms_signal::node_api::{
-    Answer, Call, Join, Joined, Message, NodeError, Request, SessionEvent,
-};
+use rooms_signal::node_api::{Join, Joined, Message, NodeError, Request, SessionEvent};
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 pub(crate) const NOW_S: u64 = 1_800_000_000;
@@ -98,19 +96,11 @@ impl Node {
         (room(&peer.join), participant(&peer.sid, &peer.join))
     }
 
-    /// Answers the two queries of a resuming session.
+    /// Answers the query of a resuming session.
     pub(crate) async fn resync(&mut self, peer: &Peer) {
-        for _ in 0..2 {
-            let Request::Api { call, reply } = self.next().await else { panic!("not a call") };
-            let answer = match call {
-                Call::ListRooms { .. } => Answer::Rooms(vec![room(&peer.join)]),
-                Call::ListParticipants { .. } => {
-                    Answer::Participants(vec![participant(&peer.sid, &peer.join)])
-                }
-                other => panic!("{other:?}"),
-            };
-            reply.send(Ok(answer)).unwrap();
-        }
+        let Request::Resync { reply, .. } = self.next().await else { panic!("not a resync") };
+        let (room, participant) = self.describe(peer);
+        reply.send(Ok(Some(Joined { participant, room, others: Vec::new() }))).unwrap();
     }
 }
 

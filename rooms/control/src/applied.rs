@@ -25,7 +25,6 @@ use super::{
     Continuation, Control, InjectedTrackSender, ingress, media,
     other_nodes::DataMessage,
     session::{Activation, Downlink, LocalParticipant, Uplink},
-    track_timeout::as_seen,
 };
 
 /// Media must be up this long after the join. Shorter cuts off slow networks, longer keeps ghosts.
@@ -57,6 +56,7 @@ impl Control {
         for sid in sessions {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
+        self.notifications.forget_rosters();
         self.reset_remote_tracks();
         self.data_tracks.touch_all();
         self.publish_open_rooms();
@@ -170,7 +170,8 @@ impl Control {
             let _ = reply.send(Err(refusal));
             return;
         }
-        let (room, others) = (self.room_for_clients(room), self.visible_others(&join.room, &sid));
+        let room = self.room_for_clients(room);
+        let others = self.visible_others(&room, &join.identity);
         let shard = self.least_loaded_shard();
         let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));
         let (peer, is_fed) = (self.open_peer(shard, config), feeds.is_some());
@@ -184,6 +185,8 @@ impl Control {
             dual: !join.single_pc,
             activation: Activation::Waiting { until: at + ACTIVATE_AFTER_MAX },
             events: join.events,
+            held_events: Vec::new(),
+            awaits_step: false,
             token: join.token,
             uplink: if is_fed { ingress::uplink() } else { Uplink::default() },
             downlink: Downlink::default(),
@@ -191,6 +194,7 @@ impl Control {
         };
         tracing::info!(room = %session.room, identity = %session.identity, participant = %sid, %peer, shard = shard.0, "session opened");
         self.index.peers.insert(peer, sid.clone());
+        *self.index.shard_loads.entry(shard).or_default() += 1;
         self.data_tracks.touch(&join.room);
         let room_index = self.index.rooms.entry(join.room).or_default();
         room_index.insert(join.identity, sid.clone());
@@ -206,17 +210,6 @@ impl Control {
         }
         self.apply_playout_delay(&sid);
         self.reconcile_all_subscriptions(&sid);
-    }
-
-    /// The participants in a room that `except` may see.
-    pub(super) fn visible_others(
-        &self,
-        room: &RoomName,
-        except: &ParticipantSid,
-    ) -> Vec<Participant> {
-        let all = self.rooms().participants(room);
-        let visible = all.filter(|p| p.sid != *except && !p.permission.hidden);
-        visible.map(|p| as_seen(p, except, &self.notifications.silent)).collect()
     }
 
     /// Acts on what a command of this node or, if `foreign`, of another one did.

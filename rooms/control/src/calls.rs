@@ -223,7 +223,7 @@ impl Control {
         Err(NodeError { code: ErrorCode::NoLeader, message, retry })
     }
 
-    fn send_from_outside(&self, data: DataMessage) -> Result<Answer, NodeError> {
+    fn send_from_outside(&mut self, data: DataMessage) -> Result<Answer, NodeError> {
         if self.rooms().room(&data.room).is_none() {
             return Err(NodeError::from(Reject::RoomNotFound { room: data.room }));
         }

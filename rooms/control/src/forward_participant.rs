@@ -72,7 +72,7 @@ impl Control {
         // Subscribers are told at once that it speaks, and ignore a speaker whom they do not know.
         let track = self.index.keys.get(sid).and_then(|key| self.index.tracks.get(key));
         if track.is_some_and(|track| track.speaking.is_some()) {
-            self.flush_all_notifications();
+            self.flush_roster(room);
         }
 
         for subscriber in self.local(room) {

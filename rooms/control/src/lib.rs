@@ -7,12 +7,13 @@
 //! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
 //! `forward_participant` one speaker in several rooms;
-//! `notifications` fan-out to sessions; `other_nodes` failure detection and data messages;
-//! `move_participant`; `playout_delay`; `tick` deadlines; `track_timeout` stalled publishers;
-//! `taps` the egress workers' view of rooms; `ingress` sessions without a peer; `mint` new ids;
-//! `screening` senders of commands; `backup_codec` tracks that change their codec; `relay` media
-//! between nodes; `data_tracks` their routes; `migration` and `drain` sessions that change their
-//! node; `history` reports for the history of calls.
+//! `notifications` fan-out to sessions; `roster_feed` and `pacing` that of large rooms;
+//! `other_nodes` failure detection and data messages; `move_participant`; `playout_delay`; `tick`
+//! deadlines; `track_timeout` stalled publishers; `taps` the egress workers' view of rooms;
+//! `ingress` sessions without a peer; `mint` new ids; `screening` senders of commands;
+//! `backup_codec` tracks that change their codec; `relay` media between nodes; `data_tracks` their
+//! routes; `migration` and `drain` sessions that change their node; `history` reports for the
+//! history of calls.
 
 mod applied;
 mod backup_codec;
@@ -28,9 +29,11 @@ mod mint;
 mod move_participant;
 mod notifications;
 mod other_nodes;
+mod pacing;
 mod playout_delay;
 mod relay;
 mod requests;
+mod roster_feed;
 mod screening;
 mod session;
 mod shards;
@@ -38,7 +41,7 @@ mod taps;
 mod tick;
 mod track_timeout;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use platform_auth::Reloadable;
 use platform_log::{LogClient, Subscription};
@@ -200,6 +203,8 @@ struct Control {
     index: Index,
     ids: IdCounters,
     notifications: notifications::Notifications,
+    /// The sessions that await a pacing step, each once.
+    paced: VecDeque<ParticipantSid>,
     gauges: watch::Sender<NodeGauges>,
     other_nodes: OtherNodes,
     relay: Relay,
@@ -218,6 +223,8 @@ struct Control {
 struct Index {
     peers: BTreeMap<PeerId, ParticipantSid>,
     rooms: BTreeMap<RoomName, BTreeMap<Identity, ParticipantSid>>,
+    /// The number of sessions on each shard.
+    shard_loads: BTreeMap<ShardId, usize>,
     tracks: BTreeMap<TrackKey, Track>,
     keys: BTreeMap<TrackSid, TrackKey>,
     /// The node that each remote track comes from.
@@ -259,6 +266,7 @@ impl Control {
             index: Index::default(),
             ids: IdCounters::default(),
             notifications: notifications::Notifications::default(),
+            paced: VecDeque::new(),
             gauges: parts.gauges,
             other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
             relay: Relay::new(addresses),
@@ -275,6 +283,8 @@ impl Control {
         control.check_leader();
         let mut tick = tokio::time::interval(TICK_EVERY);
         tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut step = tokio::time::interval(pacing::STEP_EVERY);
+        step.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 request = requests.recv() => match request {
@@ -291,6 +301,7 @@ impl Control {
                 Some(request) = ingress_requests.recv() => control.on_ingress_request(request),
                 update = control.updates.next() => control.on_update(update),
                 _ = tick.tick() => control.on_tick(),
+                _ = step.tick(), if !control.paced.is_empty() => control.on_pacing_step(),
                 Ok(()) = stop.changed() => control.on_stop(),
             }
             control.drain_log();
@@ -371,19 +382,6 @@ impl Control {
         }
     }
 
-    /// Queues an event for a session. One that does not keep up is ended: it would miss state for
-    /// ever.
-    fn notify(&mut self, sid: &ParticipantSid, event: SessionEvent) {
-        let Some(session) = self.sessions.get(sid) else {
-            return;
-        };
-        // A closed queue belongs to a client that left, whose reason is still on its way here.
-        if let Err(mpsc::error::TrySendError::Full(_)) = session.events.try_send(event) {
-            metrics::counter!("stoa_sessions_too_slow_total").increment(1);
-            self.notifications.stuck.insert(sid.clone());
-        }
-    }
-
     /// Ends a session's local half and has the log forget its participant.
     fn end_session(&mut self, sid: &ParticipantSid, reason: LeaveReason, rejoin: bool) {
         if !self.drain.keeps(sid, reason) {
@@ -401,6 +399,7 @@ impl Control {
             return;
         };
         self.index.peers.remove(&session.peer);
+        self.index.shard_loads.entry(session.shard).and_modify(|load| *load -= 1);
         if let Some(room) = self.index.rooms.get_mut(&session.room) {
             if room.get(&session.identity) == Some(sid) {
                 room.remove(&session.identity);

@@ -39,7 +39,7 @@ impl Control {
 
     /// The shard with the fewest sessions, so that cores fill evenly.
     pub(super) fn least_loaded_shard(&self) -> ShardId {
-        let load = |shard: ShardId| self.sessions.values().filter(|s| s.shard == shard).count();
+        let load = |shard: ShardId| self.index.shard_loads.get(&shard).copied().unwrap_or(0);
         self.shards
             .iter()
             .map(|handle| handle.shard)
@@ -228,6 +228,11 @@ impl Control {
         for sid in sessions {
             self.reconcile_subscription(&sid, track);
         }
+    }
+
+    /// The number of a room's local sessions.
+    pub(super) fn local_count(&self, room: &RoomName) -> usize {
+        self.index.rooms.get(room).map_or(0, |sessions| sessions.len())
     }
 
     /// The local sessions of a room.

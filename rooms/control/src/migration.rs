@@ -12,7 +12,9 @@ use proto::{
     },
     time::LogTime,
 };
-use rooms_signal::node_api::{ClientState, Joined, Migration, Reply, SessionEvent};
+use rooms_signal::node_api::{
+    ClientState, Joined, Migration, Reply, RosterEntry, RosterUpdate, SessionEvent,
+};
 use sfu_shard::api::Command as ShardCommand;
 
 use super::{
@@ -105,8 +107,10 @@ impl Control {
                 && *at >= to.joined_at
                 && self.rooms().participant(room, &gone.identity).is_none()
         });
-        let missed = missed.map(|(_, _, gone, reason)| (gone.clone(), *reason)).collect();
-        self.notify(&to.sid, SessionEvent::Left(missed));
+        let missed =
+            missed.map(|(_, _, gone, reason)| RosterEntry::departed(gone.clone(), *reason));
+        let missed = RosterUpdate::new(missed);
+        self.notify(&to.sid, SessionEvent::Roster(missed));
     }
 
     pub(super) fn note_departure(&mut self, room: &RoomName, gone: &Participant, why: LeaveReason) {

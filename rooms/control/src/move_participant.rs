@@ -191,6 +191,8 @@ impl Control {
         session.uplink.heard.clear();
         session.room = moving.to.clone();
         session.sid = sid.clone();
+        // Its place in line was that of the old sid.
+        session.awaits_step = false;
         let room_index = self.index.rooms.entry(moving.to.clone()).or_default();
         room_index.insert(session.identity.clone(), sid.clone());
         self.sessions.insert(sid.clone(), session);
@@ -198,8 +200,9 @@ impl Control {
         let state = self.rooms();
         let found = state.participant(&moving.to, &moving.participant.identity).cloned();
         if let (Some(participant), Some(room)) = (found, state.room(&moving.to)) {
-            let others = self.visible_others(&moving.to, sid);
-            let moved = Moved { room: self.room_for_clients(room), participant, others };
+            let room = self.room_for_clients(room);
+            let others = self.visible_others(&room, &participant.identity);
+            let moved = Moved { room, participant, others };
             self.notify(sid, SessionEvent::Moved(Box::new(moved)));
         }
     }

@@ -10,19 +10,27 @@ use proto::{
     room::{LeaveReason, Participant, Room},
     time::LogTime,
 };
-use rooms_signal::node_api::{SessionEvent, Speaker};
+use rooms_signal::{
+    livekit::data,
+    node_api::{Joined, RosterEntry, RosterUpdate, SessionEvent, Speaker},
+};
 
-use super::{Control, track_timeout::as_seen};
-
-/// Rooms with more local sessions than this are notified once a tick instead of at once: n joins
-/// cost n, not n squared.
-const PROMPT_SESSIONS_MAX: usize = 48;
+use super::{
+    Control,
+    other_nodes::DataMessage,
+    roster_feed::{RosterFeed, SMALL_ROOM_SESSIONS_MAX},
+    track_timeout::as_seen,
+};
 
 /// Pending notifications.
 #[derive(Debug, Default)]
 pub(super) struct Notifications {
-    /// Each with why it left, if it did.
-    participants: BTreeMap<RoomName, BTreeMap<Identity, (Participant, Option<LeaveReason>)>>,
+    /// The rosters of the rooms with local sessions.
+    feeds: BTreeMap<RoomName, RosterFeed>,
+    /// The feeds that have changed since the last flush.
+    changed_feeds: BTreeSet<RoomName>,
+    /// Changed participants as they see themselves. They hear of it at once in any room.
+    own: BTreeMap<ParticipantSid, Participant>,
     rooms: BTreeMap<RoomName, Room>,
     permissions: BTreeMap<ParticipantSid, Permission>,
     simulated: Vec<(RoomName, LogTime)>,
@@ -40,17 +48,29 @@ impl Notifications {
         if !participant.kind.is_forwarded() {
             let entry = self.permissions.entry(participant.sid.clone());
             entry.or_insert_with(|| participant.permission.clone());
+            self.own.insert(participant.sid.clone(), participant.clone());
         }
-        let room = self.participants.entry(room.clone()).or_default();
-        room.insert(participant.identity.clone(), (participant, None));
+        self.update_feed(room, as_seen(participant, &self.silent).into());
     }
 
     pub(super) fn left(&mut self, room: &RoomName, gone: Participant, reason: LeaveReason) {
         if !gone.kind.is_forwarded() {
             self.permissions.remove(&gone.sid);
+            self.own.remove(&gone.sid);
         }
-        let room = self.participants.entry(room.clone()).or_default();
-        room.insert(gone.identity.clone(), (gone, Some(reason)));
+        self.update_feed(room, RosterEntry::departed(gone, reason));
+    }
+
+    fn update_feed(&mut self, room: &RoomName, entry: RosterEntry) {
+        if let Some(feed) = self.feeds.get_mut(room) {
+            feed.set_participant(entry);
+            self.changed_feeds.insert(room.clone());
+        }
+    }
+
+    /// Rosters follow the log's events, so after a gap they must be read from the state again.
+    pub(super) fn forget_rosters(&mut self) {
+        self.feeds.clear();
     }
 
     pub(super) fn room(&mut self, room: Room) {
@@ -71,62 +91,27 @@ impl Notifications {
 }
 
 impl Control {
-    /// Notifies the sessions of small rooms; large rooms wait for the tick.
+    /// Sends the notifications that do not wait for a batch.
     pub(super) fn flush_notifications(&mut self) {
-        self.flush_notifications_of(|sessions| sessions <= PROMPT_SESSIONS_MAX);
-    }
-
-    /// Sends all pending notifications.
-    pub(super) fn flush_all_notifications(&mut self) {
-        self.flush_notifications_of(|_| true);
-    }
-
-    fn flush_notifications_of(&mut self, due: impl Fn(usize) -> bool) {
-        let is_due = |control: &Self, room: &RoomName| {
-            due(control.index.rooms.get(room).map_or(0, BTreeMap::len))
-        };
-        let rooms: Vec<RoomName> = self
-            .notifications
-            .participants
-            .keys()
-            .filter(|room| is_due(self, room))
-            .cloned()
-            .collect();
-        for room in rooms {
-            let Some(changed_or_left) = self.notifications.participants.remove(&room) else {
-                continue;
-            };
-            let (mut changed, mut left) = (Vec::new(), Vec::new());
-            for (participant, reason) in changed_or_left.into_values() {
-                match reason {
-                    Some(reason) => left.push((participant, reason)),
-                    None => changed.push(participant),
-                }
-            }
-            // Hidden participants are seen by themselves alone, and those who left see nothing any
-            // more.
-            left.retain(|(participant, _)| !participant.permission.hidden);
-            for sid in self.local(&room) {
-                if !left.is_empty() {
-                    self.notify(&sid, SessionEvent::Left(left.clone()));
-                }
-                let reported = visible_to(&changed, &sid, &self.notifications.silent);
-                if !reported.is_empty() {
-                    self.notify(&sid, SessionEvent::Participants(reported));
-                }
-            }
+        for (sid, participant) in std::mem::take(&mut self.notifications.own) {
+            self.notify(&sid, SessionEvent::OwnParticipant(participant));
         }
-        let rooms: Vec<RoomName> =
-            self.notifications.rooms.keys().filter(|room| is_due(self, room)).cloned().collect();
-        for name in rooms {
-            let Some(room) = self.notifications.rooms.remove(&name) else {
-                continue;
-            };
+
+        for (name, room) in std::mem::take(&mut self.notifications.rooms) {
             let room = self.room_for_clients(room);
-            for sid in self.local(&name) {
-                self.notify(&sid, SessionEvent::Room(room.clone()));
+            if let Some(feed) = self.notifications.feeds.get_mut(&name) {
+                feed.set_room(room);
+                self.notifications.changed_feeds.insert(name);
             }
         }
+
+        for room in std::mem::take(&mut self.notifications.changed_feeds) {
+            let feed = self.notifications.feeds.get(&room);
+            if feed.is_some_and(|feed| feed.is_urgent(self.local_count(&room))) {
+                self.flush_roster(&room);
+            }
+        }
+
         for sid in std::mem::take(&mut self.notifications.stuck) {
             if self.sessions.contains_key(&sid) {
                 tracing::warn!(participant = %sid, "session event queue full; forcing a rejoin");
@@ -135,13 +120,98 @@ impl Control {
         }
     }
 
+    /// Sends a room's batch to all its sessions now.
+    pub(super) fn flush_roster(&mut self, room: &RoomName) {
+        let Some(feed) = self.notifications.feeds.get_mut(room) else { return };
+        let events = feed.take_batch();
+        for sid in self.local(room) {
+            for event in &events {
+                self.notify(&sid, event.clone());
+            }
+        }
+    }
+
+    /// Once a tick: sends the batches that are due, and forgets rosters without local sessions.
+    pub(super) fn send_due_batches(&mut self) {
+        let mut due = Vec::new();
+        self.notifications.feeds.retain(|room, feed| {
+            let Some(sessions) = self.index.rooms.get(room) else { return false };
+            if feed.tick(sessions.len()) {
+                due.push((room.clone(), feed.take_batch()));
+            }
+            true
+        });
+
+        for (room, events) in due {
+            let audience = self.local(&room);
+            for sid in &audience {
+                for event in &events {
+                    self.notify_paced(sid, event.clone(), audience.len());
+                }
+            }
+        }
+    }
+
+    /// Tells the receivers of a data message of its sender, if that join is still held back. SDKs
+    /// would deliver the message as one of nobody.
+    pub(super) fn introduce_sender(&mut self, message: &DataMessage, receivers: &[ParticipantSid]) {
+        if self.local_count(&message.room) <= SMALL_ROOM_SESSIONS_MAX {
+            return;
+        }
+        let Some(sender) = data::sender_of(&message.payload) else { return };
+
+        let names_sender = |event: &SessionEvent| match event {
+            SessionEvent::Roster(update) => update.contains(&sender),
+            _ => false,
+        };
+        for sid in receivers {
+            let session = self.sessions.get(sid);
+            if session.is_some_and(|session| session.held_events.iter().any(names_sender)) {
+                self.release_held_events(sid, None);
+            }
+        }
+
+        let feed = self.notifications.feeds.get_mut(&message.room);
+        let Some((entry, informed)) = feed.and_then(|feed| feed.newcomer(&sender)) else { return };
+        if informed.len() + receivers.len() > SMALL_ROOM_SESSIONS_MAX {
+            return self.flush_roster(&message.room);
+        }
+        let update = RosterUpdate::new([entry.clone()]);
+        let mut uninformed = receivers.to_vec();
+        uninformed.retain(|sid| informed.insert(sid.clone()));
+        for sid in uninformed {
+            self.notify(&sid, SessionEvent::Roster(update.clone()));
+        }
+    }
+
+    /// The participants that `viewer` sees beside itself. A room's first session starts its feed.
+    pub(super) fn visible_others(&mut self, room: &Room, viewer: &Identity) -> Vec<RosterEntry> {
+        let Notifications { feeds, silent, .. } = &mut self.notifications;
+        let feed = feeds.entry(room.name.clone()).or_insert_with(|| {
+            let everybody = self.updates.state().rooms.participants(&room.name);
+            RosterFeed::new(room.clone(), everybody.map(|who| as_seen(who.clone(), silent)))
+        });
+        feed.others(viewer)
+    }
+
+    /// What a session would find if it joined now.
+    pub(super) fn current_view(&mut self, sid: &ParticipantSid) -> Option<Joined> {
+        let session = self.sessions.get(sid)?;
+        let participant = self.rooms().participant(&session.room, &session.identity);
+        let participant = participant.filter(|participant| participant.sid == *sid)?.clone();
+        let room = self.room_for_clients(self.rooms().room(&session.room)?);
+        let others = self.visible_others(&room, &participant.identity);
+        Some(Joined { participant, room, others })
+    }
+
     /// Sends the full state to a resumed session.
     pub(super) fn send_full_state(&mut self, sid: &ParticipantSid) {
-        let Some(session) = self.sessions.get(sid) else {
-            return;
-        };
-        let name = session.room.clone();
-        let everybody: Vec<Participant> = self.rooms().participants(&name).cloned().collect();
+        let Some(Joined { participant, room, others }) = self.current_view(sid) else { return };
+        self.notify(sid, SessionEvent::Roster(RosterUpdate::new(others)));
+        self.notify(sid, SessionEvent::OwnParticipant(participant));
+        self.notify(sid, SessionEvent::Room(room.into()));
+
+        let Some(session) = self.sessions.get(sid) else { return };
         // One entry per participant: a silent camera must not hide that its owner speaks.
         let mut levels: BTreeMap<&ParticipantSid, Option<f32>> = BTreeMap::new();
         for track in self.index.tracks.values() {
@@ -156,11 +226,6 @@ impl Control {
             active: level.is_some(),
         };
         let speakers: Vec<Speaker> = levels.into_iter().map(reported).collect();
-        let reported = visible_to(&everybody, sid, &self.notifications.silent);
-        self.notify(sid, SessionEvent::Participants(reported));
-        if let Some(room) = self.rooms().room(&name) {
-            self.notify(sid, SessionEvent::Room(self.room_for_clients(room)));
-        }
         if !speakers.is_empty() {
             self.notify(sid, SessionEvent::Speakers(speakers));
         }
@@ -201,12 +266,24 @@ impl Control {
     }
 }
 
-/// Hidden participants are seen by themselves alone.
-fn visible_to(
-    participants: &[Participant],
-    viewer: &ParticipantSid,
-    silent: &BTreeSet<TrackSid>,
-) -> Vec<Participant> {
-    let visible = participants.iter().filter(|p| !p.permission.hidden || p.sid == *viewer);
-    visible.map(|p| as_seen(p, viewer, silent)).collect()
+#[cfg(test)]
+mod tests {
+    use proto::{
+        media::{MediaKind, Source},
+        room::Publication,
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_publisher_does_not_see_its_own_silent_track_as_muted() {
+        let track = TrackSid::from("TR_1");
+        let camera = Publication::new(track.clone(), MediaKind::Video, Source::Camera);
+        let mut ada = Participant::new("PA_ada".into(), "ada".into());
+        ada.publications.insert(track.clone(), camera);
+
+        let mut notifications = Notifications { silent: [track].into(), ..Default::default() };
+        notifications.participant(&"hall".into(), ada.clone());
+        assert_eq!(notifications.own[&ada.sid], ada);
+    }
 }

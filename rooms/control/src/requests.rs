@@ -38,6 +38,9 @@ impl Control {
             Request::Release { session, is_forwarded, reply } => {
                 let _ = reply.send(Ok(self.release(session, is_forwarded)));
             }
+            Request::Resync { session, reply } => {
+                let _ = reply.send(Ok(self.current_view(&session)));
+            }
             Request::Validate { room, identity, grant, token, reply } => {
                 let checked = self.check_token(&room, &identity, Some(&token));
                 // The gateway may have given up meanwhile; then the reply is dropped.

@@ -38,6 +38,10 @@ pub(crate) struct LocalParticipant {
     pub(crate) activation: Activation,
     /// Where its events go.
     pub(crate) events: mpsc::Sender<SessionEvent>,
+    /// Paced events that are not in that queue yet.
+    pub(crate) held_events: Vec<SessionEvent>,
+    /// Whether its sid is in line for a pacing step.
+    pub(crate) awaits_step: bool,
     /// What it publishes or is about to.
     pub(crate) uplink: Uplink,
     /// What it receives.

@@ -195,6 +195,7 @@ impl Control {
             }
         }
         for (room, speaking) in rooms {
+            let audience = self.local_count(&room);
             for sid in self.local(&room) {
                 let Some(session) = self.sessions.get(&sid) else {
                     continue;
@@ -207,7 +208,7 @@ impl Control {
                     .map(|(_, who)| who.clone())
                     .collect();
                 if !heard.is_empty() {
-                    self.notify(&sid, SessionEvent::Speakers(heard));
+                    self.notify_paced(&sid, SessionEvent::Speakers(heard), audience);
                 }
             }
         }
@@ -276,13 +277,20 @@ impl Control {
         quality: ConnectionQuality,
         score: f32,
     ) {
-        for sid in self.local_audience(room, of) {
+        let event = SessionEvent::Quality(vec![(of.clone(), quality, score)]);
+        if tracks.is_empty() {
+            return self.notify(of, event);
+        }
+
+        let sessions = self.local_audience(room, of);
+        let audience = sessions.len();
+        for sid in sessions {
             let Some(session) = self.sessions.get(&sid) else {
                 continue;
             };
             let watches = tracks.iter().any(|track| session.downlink.tracks.contains(track));
             if sid == *of || watches {
-                self.notify(&sid, SessionEvent::Quality(vec![(of.clone(), quality, score)]));
+                self.notify_paced(&sid, event.clone(), audience);
             }
         }
     }
@@ -296,7 +304,7 @@ impl Control {
 
     /// Sends a participant's data message to its room.
     pub(super) fn send_data(
-        &self,
+        &mut self,
         from: &ParticipantSid,
         delivery: Delivery,
         (to, to_sids): (Vec<Identity>, Vec<ParticipantSid>),
@@ -306,24 +314,28 @@ impl Control {
             return;
         };
         // As long as a receiver has not taken it, it counts against what the sender may send.
-        let flow = session.uplink.flow.as_ref().filter(|_| delivery == Delivery::Reliable);
-        let payload = match flow {
+        let flow = session.uplink.flow.clone().filter(|_| delivery == Delivery::Reliable);
+        let payload = match &flow {
             Some(flow) => flow.count(payload),
             None => payload,
         };
         let room = session.room.clone();
         let data = DataMessage { room, delivery, to, to_sids, payload };
         self.send_here(&data, Some(from));
-        self.forward_data(&data, flow);
+        self.forward_data(&data, flow.as_ref());
     }
 
     /// Sends a data message to a room's local participants, but not back to its sender.
-    pub(super) fn send_here(&self, data: &DataMessage, from: Option<&ParticipantSid>) {
-        let local = self.index.rooms.get(&data.room).into_iter().flatten();
-        let receivers: Vec<ParticipantSid> = local
-            .filter(|(identity, sid)| Some(*sid) != from && data.is_for(identity, sid))
-            .map(|(_, sid)| sid.clone())
-            .collect();
+    pub(super) fn send_here(&mut self, data: &DataMessage, from: Option<&ParticipantSid>) {
+        let Some(local) = self.index.rooms.get(&data.room) else { return };
+        let mut receivers: Vec<ParticipantSid> = if data.is_broadcast() {
+            local.values().cloned().collect()
+        } else {
+            self.addressees(data).iter().filter_map(|who| local.get(who)).cloned().collect()
+        };
+        receivers.retain(|sid| Some(sid) != from);
+
+        self.introduce_sender(data, &receivers);
         self.send_to(&receivers, data);
     }
 

@@ -15,7 +15,7 @@ impl Control {
         self.end_abandoned_sessions();
         self.continue_drain(now);
         self.end_simulated_speakers(now);
-        self.flush_all_notifications();
+        self.send_due_batches();
         self.route_deferred_data_tracks();
         self.prune_watchers();
         self.tick_history();

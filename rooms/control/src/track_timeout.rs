@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use proto::{
-    id::{ParticipantSid, RoomName, TrackKey, TrackSid},
+    id::{RoomName, TrackKey, TrackSid},
     room::Participant,
 };
 use rooms_webhooks::WebhookKind;
@@ -49,18 +49,11 @@ impl Control {
 }
 
 /// A participant as others see it: timed-out tracks count as muted.
-pub(super) fn as_seen(
-    participant: &Participant,
-    viewer: &ParticipantSid,
-    silent: &BTreeSet<TrackSid>,
-) -> Participant {
-    let mut seen = participant.clone();
-    if !silent.is_empty() && participant.sid != *viewer {
-        for (sid, publication) in &mut seen.publications {
-            publication.muted |= silent.contains(sid);
-        }
+pub(super) fn as_seen(mut participant: Participant, silent: &BTreeSet<TrackSid>) -> Participant {
+    for (sid, publication) in &mut participant.publications {
+        publication.muted |= silent.contains(sid);
     }
-    seen
+    participant
 }
 
 #[cfg(test)]
@@ -73,19 +66,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_silent_counts_as_muted_to_others_alone() {
+    fn what_is_silent_counts_as_muted() {
         let mut ada = Participant::new("PA_ada".into(), "ada".into());
         for sid in ["TR_1", "TR_2"] {
             let publication = Publication::new(sid.into(), MediaKind::Video, Source::Camera);
             ada.publications.insert(sid.into(), publication);
         }
-        let muted = |viewer: &str, silent: &[&str]| {
+        let muted = |silent: &[&str]| {
             let silent = silent.iter().map(|sid| (*sid).into()).collect();
-            let seen = as_seen(&ada, &viewer.into(), &silent);
+            let seen = as_seen(ada.clone(), &silent);
             seen.publications.values().map(|publication| publication.muted).collect::<Vec<_>>()
         };
-        assert_eq!(muted("PA_bob", &["TR_2"]), [false, true]);
-        assert_eq!(muted("PA_ada", &["TR_2"]), [false, false]);
-        assert_eq!(muted("PA_bob", &[]), [false, false]);
+        assert_eq!(muted(&["TR_2"]), [false, true]);
+        assert_eq!(muted(&[]), [false, false]);
     }
 }

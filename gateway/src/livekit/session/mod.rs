@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
 use platform_auth::{KeySnapshot, Token};
@@ -18,11 +19,10 @@ use proto::{
 use rooms_signal::{
     livekit::{
         captions::CaptionReader,
+        roster_frames,
         signal::{DataBlobAnswer, Moment, Output, Profile, Signal, leave_request},
     },
-    node_api::{
-        Answer, Call, ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent,
-    },
+    node_api::{ClientState, Join, Joined, Leave, Message, Migration, Request, SessionEvent},
 };
 use tokio::{
     sync::mpsc,
@@ -208,7 +208,17 @@ impl Session {
     async fn perform(&mut self) -> Flow {
         while let Some(output) = self.signal.poll_output() {
             match output {
-                Output::Send(response) => self.send(self.with_turn(*response)),
+                Output::Send(mut response) => {
+                    if let Response::Reconnect(reconnect) = &mut *response {
+                        reconnect.ice_servers.extend(self.turn_server());
+                    }
+                    self.send(*response);
+                }
+                Output::Frame(frame) => self.send_frame(frame),
+                Output::Join { mut response, others } => {
+                    response.ice_servers.extend(self.turn_server());
+                    self.send_frame(roster_frames::join(&response, &others));
+                }
                 Output::Refresh(token) => {
                     if let Some(token) = self.sign(&token) {
                         self.send(Response::RefreshToken(token));
@@ -232,7 +242,7 @@ impl Session {
                     }
                     captions.into_iter().for_each(|review| drop(tokio::spawn(review.run())));
                 }
-                Output::Resync(room) => self.resync(room).await,
+                Output::Resync => self.resync().await,
                 Output::Migrate(client) => self.migrate(*client).await,
                 Output::DataBlob { room, request } => self.start_data_blob_task(room, *request),
                 Output::Close => {
@@ -247,24 +257,23 @@ impl Session {
         Flow::On
     }
 
-    /// Adds the embedded TURN server, with fresh credentials, to a response that lists ICE servers.
-    fn with_turn(&self, mut response: Response) -> Response {
-        if let Response::Join(pb::JoinResponse { ice_servers, .. })
-        | Response::Reconnect(pb::ReconnectResponse { ice_servers, .. }) = &mut response
-            && let Some(turn) = &self.shared.config.turn
-        {
-            let (room, identity) = self.signal.room_and_identity();
-            let crate::IceServer { urls, username, credential } =
-                turn.issue(room, identity, self.shared.clock.now());
-            ice_servers.push(pb::IceServer { urls, username, credential });
-        }
-        response
+    /// The embedded TURN server, with fresh credentials.
+    fn turn_server(&self) -> Option<pb::IceServer> {
+        let turn = self.shared.config.turn.as_ref()?;
+        let (room, identity) = self.signal.room_and_identity();
+        let crate::IceServer { urls, username, credential } =
+            turn.issue(room, identity, self.shared.clock.now());
+        Some(pb::IceServer { urls, username, credential })
     }
 
     fn send(&mut self, response: Response) {
+        self.send_frame(encode(response));
+    }
+
+    fn send_frame(&mut self, frame: Bytes) {
         let Some(link) = &self.link else { return };
-        tracing::trace!(participant = %self.registered.sid, response = name_of(&response), "sent");
-        if link.push(encode(response)).is_err() {
+        tracing::trace!(participant = %self.registered.sid, response = name_in(&frame), "sent");
+        if link.push(frame).is_err() {
             metrics::counter!("stoa_gateway_sockets_slow_total").increment(1);
             tracing::warn!(participant = %self.registered.sid, "closed a signalling socket that did not drain");
             self.on_lost(moment(&self.shared));
@@ -298,14 +307,10 @@ impl Session {
 
     /// Events that wait in their queue meanwhile are sent afterwards; their versions say which is
     /// newer.
-    async fn resync(&mut self, room: RoomName) {
-        let names = vec![room.clone()];
-        let rooms = self.shared.rooms.call(Call::ListRooms { names }).await;
-        let participants = self.shared.rooms.call(Call::ListParticipants { room }).await;
-        let rooms = if let Ok(Answer::Rooms(rooms)) = rooms { rooms } else { Vec::new() };
-        let participants =
-            if let Ok(Answer::Participants(all)) = participants { all } else { Vec::new() };
-        self.signal.handle_roster(rooms.first(), &participants);
+    async fn resync(&mut self) {
+        let session = self.registered.sid.clone();
+        let current = self.shared.rooms.ask(|reply| Request::Resync { session, reply }).await;
+        self.signal.handle_roster(current.ok().flatten().as_ref());
     }
 }
 
@@ -340,7 +345,12 @@ fn name_of(message: &impl std::fmt::Debug) -> String {
     text.split('(').next().unwrap_or_default().to_owned()
 }
 
-fn encode(response: Response) -> bytes::Bytes {
+/// The name of an encoded response.
+fn name_in(frame: &[u8]) -> Option<String> {
+    pb::SignalResponse::decode(frame).ok()?.message.as_ref().map(name_of)
+}
+
+fn encode(response: Response) -> Bytes {
     pb::SignalResponse { message: Some(response) }.encode_to_vec().into()
 }
 

@@ -223,7 +223,10 @@ async fn write(
             _ = ping.tick() => (Message::Ping(Bytes::new()), 0),
         };
         let last = matches!(message, Message::Close(_));
-        if sink.send(message).await.is_err() || last {
+        // Frames that wait together share a system call.
+        let is_more_queued = !last && !queue.is_empty();
+        let sent = if is_more_queued { sink.feed(message).await } else { sink.send(message).await };
+        if sent.is_err() || last {
             return;
         }
         waiting.fetch_sub(weight, Ordering::Relaxed);

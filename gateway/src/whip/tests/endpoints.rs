@@ -17,7 +17,8 @@ use proto::{
 };
 use reqwest::{Client, Method, RequestBuilder, Response};
 use rooms_signal::node_api::{
-    Answer, Call, Join, Joined, Leave, Message, NodeError, Pc, Request, Section, SessionEvent,
+    Answer, Call, Join, Joined, Leave, Message, NodeError, Pc, Request, RosterEntry, RosterUpdate,
+    Section, SessionEvent,
 };
 use tokio::{sync::mpsc, task::JoinHandle};
 
@@ -90,6 +91,7 @@ impl Stage {
         let own = participant(join.identity.as_str(), &[]);
         let sid = own.sid.clone();
         let room = testing::room(join.room.as_str());
+        let others = others.into_iter().map(RosterEntry::from).collect();
         assert!(reply.send(Ok(Joined { participant: own, room, others })).is_ok());
         Guest { join, sid }
     }
@@ -498,9 +500,9 @@ async fn a_whep_client_watches_and_follows_what_is_published() {
     assert_eq!(posted.await.unwrap().status(), 201);
 
     // Ada goes, bob comes: his tracks take over the sections.
-    guest.tell(SessionEvent::Participants(vec![publisher("bob")])).await;
-    let gone = (publisher("ada"), LeaveReason::ClientInitiated);
-    guest.tell(SessionEvent::Left(vec![gone])).await;
+    guest.tell(SessionEvent::Roster(RosterUpdate::new([publisher("bob").into()]))).await;
+    let gone = RosterEntry::departed(publisher("ada"), LeaveReason::ClientInitiated);
+    guest.tell(SessionEvent::Roster(RosterUpdate::new([gone]))).await;
     let call = stage.call(|_| Ok(Answer::Done)).await;
     let Call::UpdateSubscriptions { tracks: wanted, subscribed: true, .. } = call else {
         panic!("{call:?}")

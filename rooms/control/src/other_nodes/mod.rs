@@ -108,11 +108,6 @@ impl DataMessage {
     pub(super) const fn is_broadcast(&self) -> bool {
         self.to.is_empty() && self.to_sids.is_empty()
     }
-
-    /// Whether it is meant for a participant.
-    pub(super) fn is_for(&self, identity: &Identity, sid: &ParticipantSid) -> bool {
-        self.is_broadcast() || self.to.contains(identity) || self.to_sids.contains(sid)
-    }
 }
 
 impl Control {
@@ -149,6 +144,12 @@ impl Control {
         }
         let (me, mut orphans) = (self.log.node(), BTreeSet::new());
         for room in self.rooms().names() {
+            // A session ends with its participant, so equal numbers leave no place for an orphan.
+            let hosted = self.rooms().hosts(room).find(|(node, _)| *node == me);
+            if hosted.is_none_or(|(_, participants)| participants == self.local_count(room)) {
+                continue;
+            }
+
             let own = self.rooms().participants(room).filter(|participant| participant.node == me);
             for orphan in own.filter(|participant| !self.sessions.contains_key(&participant.sid)) {
                 orphans.insert(orphan.sid.clone());
@@ -176,6 +177,13 @@ impl Control {
         }
     }
 
+    /// Those whom a data message names, by identity or by sid.
+    pub(super) fn addressees(&self, data: &DataMessage) -> BTreeSet<Identity> {
+        let by_sid =
+            data.to_sids.iter().filter_map(|sid| self.rooms().identity_of(&data.room, sid));
+        data.to.iter().cloned().chain(by_sid).collect()
+    }
+
     /// Sends a data message of the server API to the nodes that host a recipient.
     pub(super) fn send_to_nodes(&self, data: &DataMessage) {
         self.forward_data(data, None);
@@ -184,13 +192,13 @@ impl Control {
     /// Sends a data message to the nodes that host a recipient; it counts by `flow` until it has
     /// arrived there.
     pub(super) fn forward_data(&self, data: &DataMessage, flow: Option<&Flow>) {
-        let me = self.log.node();
-        let nodes: BTreeSet<NodeId> = self
-            .rooms()
-            .participants(&data.room)
-            .filter(|who| who.node != me && data.is_for(&who.identity, &who.sid))
-            .map(|who| who.node)
-            .collect();
+        let mut nodes: BTreeSet<NodeId> = if data.is_broadcast() {
+            self.rooms().hosts(&data.room).map(|(node, _)| node).collect()
+        } else {
+            let host_of = |who| Some(self.rooms().participant(&data.room, &who)?.node);
+            self.addressees(data).into_iter().filter_map(host_of).collect()
+        };
+        nodes.remove(&self.log.node());
         if nodes.is_empty() {
             return;
         }
@@ -209,8 +217,9 @@ impl Control {
     /// Warns once of a call whose participants came to be at nodes with no relay between them, so
     /// that they neither see nor hear each other. `joined` is the participant who is new.
     pub(super) fn check_split_room(&self, room: &RoomName, joined: &Participant) {
-        let others = self.rooms().participants(room).filter(|other| other.sid != joined.sid);
-        let nodes: BTreeSet<NodeId> = others.map(|other| other.node).collect();
+        let hosts = self.rooms().hosts(room);
+        let of_others = hosts.filter(|(node, hosted)| *node != joined.node || *hosted > 1);
+        let nodes: BTreeSet<NodeId> = of_others.map(|(node, _)| node).collect();
         let me = self.log.node();
         let is_linked = |node: &NodeId| *node == me || self.relay.is_linked(*node);
         let is_ours_to_report = if nodes.len() == 1 {
@@ -234,7 +243,7 @@ impl Control {
     }
 
     /// What another node's control loop sent.
-    pub(super) fn on_frame(&self, frame: &Bytes) {
+    pub(super) fn on_frame(&mut self, frame: &Bytes) {
         match postcard::from_bytes::<DataMessage>(frame) {
             Ok(mut data) => {
                 // The payload comes last. As a part of the frame it triggers the acknowledgement

@@ -127,8 +127,8 @@ impl Control {
         score: f32,
     ) {
         let rooms = self.rooms().rooms_of(room, sid);
-        let audience = rooms.flat_map(|room| self.rooms().participants(room));
-        let nodes: BTreeSet<NodeId> = audience.map(|participant| participant.node).collect();
+        let hosts = rooms.flat_map(|room| self.rooms().hosts(room));
+        let nodes: BTreeSet<NodeId> = hosts.map(|(node, _)| node).collect();
         let quality = Some(ParticipantQuality {
             room: room.as_str().to_owned(),
             identity: identity.as_str().to_owned(),

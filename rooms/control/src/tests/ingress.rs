@@ -99,9 +99,7 @@ async fn a_stream_that_comes_in_publishes_what_it_is_fed_with() {
     );
     let seen = ada
         .hears(|event| match event {
-            SessionEvent::Participants(all) => {
-                all.iter().find(|p| p.publications.len() == 2).cloned()
-            }
+            SessionEvent::Roster(all) => all.present().find(|p| p.publications.len() == 2).cloned(),
             _ => None,
         })
         .await;

@@ -3,6 +3,7 @@
 mod egress;
 mod forwards;
 mod ingress;
+mod large_rooms;
 mod moves;
 mod relay;
 
@@ -26,7 +27,8 @@ use proto::{
 };
 use rooms_signal::{
     node_api::{
-        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request, SessionEvent,
+        Answer, Call, Join, Joined, Leave, Message, NodeError, PublishIntent, Request,
+        RosterUpdate, SessionEvent,
     },
     open_rooms::OpenRooms,
 };
@@ -231,6 +233,11 @@ impl Guest {
     }
 }
 
+fn first_departure(event: &SessionEvent) -> Option<(ParticipantSid, LeaveReason)> {
+    let SessionEvent::Roster(update) = event else { return None };
+    update.departed().find_map(|gone| Some((gone.sid.clone(), gone.leave_reason()?)))
+}
+
 fn room() -> RoomName {
     "standup".into()
 }
@@ -251,7 +258,7 @@ async fn a_second_participant_is_told_of_the_first_and_the_first_of_the_second()
     assert_eq!(bob.joined.others.len(), 1);
     let seen = ada
         .hears(|event| match event {
-            SessionEvent::Participants(list) => list.iter().find(|p| p.sid == bob.sid).cloned(),
+            SessionEvent::Roster(list) => list.present().find(|p| p.sid == bob.sid).cloned(),
             _ => None,
         })
         .await;
@@ -282,13 +289,11 @@ async fn a_hidden_participant_is_told_to_nobody() {
     let _bob = house.join("bob").await;
     let reported = ada
         .hears(|event| match event {
-            SessionEvent::Participants(list) if list.iter().any(|p| p.identity == "bob".into()) => {
-                Some(list.clone())
-            }
+            SessionEvent::Roster(list) if list.contains(&"bob".into()) => Some(list.clone()),
             _ => None,
         })
         .await;
-    assert!(reported.iter().all(|p| p.sid != ghost.sid));
+    assert!(reported.present().all(|p| p.sid != ghost.sid));
 }
 
 #[tokio::test]
@@ -466,7 +471,7 @@ async fn a_leave_that_found_no_leader_is_made_up_for() {
     assert_eq!(house.log.state().rooms.participants(&room()).count(), 2);
     house.memory.set_has_leader(true);
     tokio::time::pause();
-    ada.hears(|event| matches!(event, SessionEvent::Left(_)).then_some(())).await;
+    ada.hears(first_departure).await;
     assert_eq!(house.log.state().rooms.participants(&room()).count(), 1);
 }
 
@@ -578,14 +583,7 @@ async fn those_whom_a_lost_node_carried_leave_and_those_of_a_linked_one_stay() {
     assert_eq!(ada.joined.others.len(), 1);
     tokio::time::pause();
     house.peers.send_replace(Peers::new());
-    let gone = |event: &SessionEvent| match event {
-        SessionEvent::Left(list) => list
-            .iter()
-            .find(|(who, reason)| who.identity == "eve".into() && *reason == LeaveReason::NodeLost)
-            .map(|(who, _)| who.sid.clone()),
-        _ => None,
-    };
-    assert_eq!(ada.hears(gone).await, "PA_eve".into());
+    assert_eq!(ada.hears(first_departure).await, ("PA_eve".into(), LeaveReason::NodeLost));
 }
 
 #[tokio::test]

@@ -76,8 +76,8 @@ fn of_ada(action: ParticipantAction) -> Action {
 }
 
 fn first_publication(event: &SessionEvent) -> Option<Publication> {
-    let SessionEvent::Participants(list) = event else { return None };
-    list.iter().find_map(|participant| participant.publications.values().next()).cloned()
+    let SessionEvent::Roster(list) = event else { return None };
+    list.present().find_map(|participant| participant.publications.values().next()).cloned()
 }
 
 #[tokio::test]
@@ -163,7 +163,7 @@ async fn a_track_ends_also_on_shards_that_never_took_its_packets() {
     }
     apply(&span.near, of_ada(ParticipantAction::Leave { reason: LeaveReason::SignalLost }));
     for guest in &mut guests {
-        guest.hears(|event| matches!(event, SessionEvent::Left(_)).then_some(())).await;
+        guest.hears(first_departure).await;
         assert!(!is_offered_a_track(&span.near, guest).await);
     }
 }

@@ -4,7 +4,7 @@
 //! [`negotiate`] and [`sdp`] SDP inspection; [`data`] data packet rewriting; [`captions`] their
 //! correction; [`client`] browser detection; [`convert`], [`data_track`], [`egress`] and
 //! [`ingress`] type conversions; [`unknown_enums`] what JSON cannot carry; [`reserved`] names that
-//! clients may not use.
+//! clients may not use; [`roster_frames`] frames that a whole room shares.
 
 pub mod captions;
 pub mod client;
@@ -16,6 +16,7 @@ pub mod ingress;
 pub mod join_params;
 pub mod negotiate;
 pub mod reserved;
+pub mod roster_frames;
 pub mod sdp;
 pub mod signal;
 pub mod unknown_enums;

@@ -28,6 +28,7 @@ mod client;
 mod data_tracks;
 mod migration;
 mod room_policy;
+mod roster;
 mod viewer;
 
 pub use self::{
@@ -36,6 +37,7 @@ pub use self::{
     data_tracks::{DataTrackMessage, ReceivedDataTrack},
     migration::{ClientState, Migration},
     room_policy::{HistoryPolicy, RoomPolicy},
+    roster::{EncodeOnce, RosterEntry, RosterUpdate},
     viewer::ViewerMessage,
 };
 
@@ -77,6 +79,13 @@ pub enum Request {
         is_forwarded: bool,
         /// Answered at once.
         reply: Reply<bool>,
+    },
+    /// What a resuming session would find if it joined now.
+    Resync {
+        /// The session.
+        session: ParticipantSid,
+        /// Answered at once; `None` if the session has ended.
+        reply: Reply<Option<Joined>>,
     },
     /// Whether a join would be admitted; nothing changes.
     Validate {
@@ -161,7 +170,7 @@ pub struct Joined {
     /// Its room.
     pub room: Room,
     /// All other visible participants.
-    pub others: Vec<Participant>,
+    pub others: Vec<RosterEntry>,
 }
 
 /// Which peer connection.
@@ -386,12 +395,13 @@ pub enum SessionEvent {
         /// The new state.
         muted: bool,
     },
-    /// Participants changed or came; itself included.
-    Participants(Vec<Participant>),
-    /// Participants left, and why.
-    Left(Vec<(Participant, LeaveReason)>),
+    /// Its own participant changed.
+    OwnParticipant(Participant),
+    /// Participants joined, changed or left. The whole room gets the same update, so the session
+    /// must skip its own entry.
+    Roster(RosterUpdate),
     /// The room changed.
-    Room(Room),
+    Room(EncodeOnce<Room>),
     /// Its rights changed: itself, with the new ones.
     Permission(Participant),
     /// Loudness of others (and itself) changed.
@@ -474,7 +484,7 @@ pub struct Moved {
     /// Itself, with its new sid.
     pub participant: Participant,
     /// The other participants there.
-    pub others: Vec<Participant>,
+    pub others: Vec<RosterEntry>,
 }
 
 /// How loud a participant is.

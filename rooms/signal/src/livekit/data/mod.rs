@@ -91,6 +91,14 @@ pub fn from_server(topic: &str, payload: &[u8]) -> Bytes {
     packet.into()
 }
 
+/// The sender that a rewritten packet names, if any.
+#[must_use]
+pub fn sender_of(packet: &[u8]) -> Option<Identity> {
+    let field = Fields(packet).map_while(Result::ok).find(|field| field.tag == SENDER_IDENTITY)?;
+    let Value::Bytes(identity) = field.value else { return None };
+    str::from_utf8(identity).ok().map(Identity::from)
+}
+
 /// Rewrites `packet`, a `DataPacket` that came by `delivery` from `sender`.
 ///
 /// # Errors

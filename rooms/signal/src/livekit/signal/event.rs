@@ -11,13 +11,13 @@ use proto::{
     error::ErrorCode,
     id::{ParticipantSid, TrackSid},
     media::{Codec, ConnectionQuality, Delivery, MediaKind, Quality},
-    room::{LeaveReason, Participant, ParticipantState, Publication},
+    room::{LeaveReason, Participant, Publication},
 };
 
 use super::{DEPARTED_MAX, Moment, Output, SelfInfo, Signal, SocketState, request::reason_of};
 use crate::{
-    livekit::{convert, data, sdp},
-    node_api::{Leave, Message, Moved, NodeError, Section, SessionEvent, Speaker},
+    livekit::{convert, data, roster_frames, sdp},
+    node_api::{Leave, Message, Moved, NodeError, RosterUpdate, Section, SessionEvent, Speaker},
 };
 
 /// Protocol number from which clients follow into another room.
@@ -45,17 +45,13 @@ impl Signal {
             SessionEvent::Muted { track, muted } => {
                 self.send(Response::Mute(pb::MuteTrackRequest { sid: track.to_string(), muted }));
             }
-            SessionEvent::Participants(participants) => self.on_participants(now, &participants),
-            SessionEvent::Left(left) => self.on_left(&left),
-            SessionEvent::Room(room) => {
-                self.send(Response::RoomUpdate(pb::RoomUpdate {
-                    room: Some(convert::room(&room)),
-                }));
-            }
+            SessionEvent::OwnParticipant(participant) => self.on_own_participant(now, &participant),
+            SessionEvent::Roster(changes) => self.on_roster(&changes),
+            SessionEvent::Room(room) => self.send_frame(roster_frames::room_update(&room)),
             SessionEvent::Permission(participant) => {
                 self.me.permission = participant.permission.clone();
                 self.me.description = Description::of(&participant);
-                self.on_participants(now, &[participant]);
+                self.on_own_participant(now, &participant);
                 self.refresh_soon(now);
             }
             SessionEvent::Speakers(speakers) => self.on_speakers(&speakers),
@@ -160,45 +156,32 @@ impl Signal {
         self.publish(next);
     }
 
-    fn on_participants(&mut self, now: Moment, participants: &[Participant]) {
-        let sid = self.me.sid.clone();
-        for participant in participants.iter().filter(|participant| participant.sid == sid) {
-            participant.publications.values().for_each(|track| self.uplink.learn(track));
-            self.reconcile_data_tracks(participant);
-            if !self.me.description.is_of(participant) {
-                self.me.description = Description::of(participant);
-                self.refresh_soon(now);
-            }
+    fn on_own_participant(&mut self, now: Moment, participant: &Participant) {
+        participant.publications.values().for_each(|track| self.uplink.learn(track));
+        self.reconcile_data_tracks(participant);
+        if !self.me.description.is_of(participant) {
+            self.me.description = Description::of(participant);
+            self.refresh_soon(now);
         }
-        let infos: Vec<_> = participants
-            .iter()
-            .filter(|participant| self.sees(participant))
-            .map(|participant| self.info(participant))
-            .collect();
-        self.update(infos);
+        self.update(vec![self.info(participant)]);
     }
 
-    fn on_left(&mut self, left: &[(Participant, LeaveReason)]) {
-        let seen = left.iter().filter(|(participant, _)| self.sees(participant));
-        let infos = seen.map(|(participant, reason)| convert::left_info(participant, *reason));
-        let infos = infos.collect();
-        self.update(infos);
-    }
-
-    fn update(&mut self, infos: Vec<pb::ParticipantInfo>) {
-        if infos.is_empty() {
-            return;
-        }
+    fn on_roster(&mut self, changes: &RosterUpdate) {
         if matches!(self.link, SocketState::Lost { .. }) {
-            let left = i32::from(convert::participant_state(ParticipantState::Disconnected));
-            for info in infos.into_iter().filter(|info| info.state == left) {
-                if self.missed.departed.len() < DEPARTED_MAX {
-                    self.missed.departed.insert(info.sid.as_str().into(), info);
-                }
+            let space = DEPARTED_MAX.saturating_sub(self.missed.departed.len());
+            let departed = changes.departed().filter(|gone| gone.identity != self.me.identity);
+            for gone in departed.take(space) {
+                self.missed.departed.insert(gone.sid.clone(), gone.clone());
             }
-            return;
+        } else if let Some(frame) = roster_frames::update_for(&self.me.identity, changes) {
+            self.send_frame(frame);
         }
-        self.send(Response::Update(pb::ParticipantUpdate { participants: infos }));
+    }
+
+    fn update(&mut self, participants: Vec<pb::ParticipantInfo>) {
+        if !participants.is_empty() {
+            self.send(Response::Update(pb::ParticipantUpdate { participants }));
+        }
     }
 
     fn on_speakers(&mut self, speakers: &[Speaker]) {
@@ -342,12 +325,12 @@ impl Signal {
             return;
         }
         self.profile.token.move_to(&moved.room.name);
-        let others = moved.others.iter().filter(|p| p.sid != self.me.sid && self.sees(p));
+        let others = moved.others.iter().filter(|other| self.sees(other));
         let response = pb::RoomMovedResponse {
             room: Some(convert::room(&moved.room)),
             token: String::new(),
             participant: Some(self.info(&moved.participant)),
-            other_participants: others.map(convert::participant_info).collect(),
+            other_participants: others.map(|other| convert::participant_info(other)).collect(),
         };
         let publishers = response.other_participants.iter();
         let publishers = publishers.filter(|info| !info.data_tracks.is_empty()).cloned().collect();

@@ -7,12 +7,13 @@ use pb::signal_response::Message as Response;
 use proto::id::ParticipantSid;
 
 use super::MISSED_MAX;
+use crate::node_api::RosterEntry;
 
 /// Events during a disconnection that a full update does not cover.
 #[derive(Debug, Default)]
 pub(super) struct MissedEvents {
     pub(super) responses: VecDeque<Response>,
-    pub(super) departed: BTreeMap<ParticipantSid, pb::ParticipantInfo>,
+    pub(super) departed: BTreeMap<ParticipantSid, RosterEntry>,
 }
 
 impl MissedEvents {

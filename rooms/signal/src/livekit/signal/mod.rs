@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use bytes::Bytes;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
 use platform_auth::{Description, Token};
@@ -33,8 +34,8 @@ pub use self::{
     data_blobs::{DataBlobAnswer, DataBlobRequest},
     profile::{Failover, Profile},
 };
-use super::{convert, negotiate::Uplink};
-use crate::node_api::{ClientState, Joined, Message};
+use super::{convert, negotiate::Uplink, roster_frames};
+use crate::node_api::{ClientState, Joined, Message, RosterEntry};
 
 mod channels;
 mod data_blobs;
@@ -106,6 +107,15 @@ pub struct Moment {
 pub enum Output {
     /// Send this to the client.
     Send(Box<Response>),
+    /// Send this encoded response to the client.
+    Frame(Bytes),
+    /// Send the client the frame of [`roster_frames::join`].
+    Join {
+        /// The response without the other participants.
+        response: Box<pb::JoinResponse>,
+        /// The other participants.
+        others: Vec<RosterEntry>,
+    },
     /// Sign this and send it as the client's fresh token.
     Refresh(Box<Token>),
     /// Sign the token, put it into the response and send that; the session has a new sid.
@@ -120,7 +130,7 @@ pub enum Output {
     /// Send this to the node.
     Node(Box<Message>),
     /// Ask the node for the room and its participants, then call [`Signal::handle_roster`].
-    Resync(RoomName),
+    Resync,
     /// Have the node take the participant over before anything that follows; if it cannot, call
     /// [`Signal::fail_migration`].
     Migrate(Box<ClientState>),
@@ -243,7 +253,7 @@ impl Signal {
             }
             SocketState::Expected { joined, opening, until: _ } => {
                 self.profile.token.other.remove(SSRCS_CLAIM);
-                self.send(Response::Join(self.join_response(&joined)));
+                self.send_join(*joined);
                 self.refresh(now);
                 self.configure_downlink();
                 self.negotiate_channels();
@@ -280,23 +290,26 @@ impl Signal {
     }
 
     /// The answer to [`Output::Resync`]: the room and its participants, as they are now.
-    pub fn handle_roster(&mut self, room: Option<&Room>, participants: &[Participant]) {
+    pub fn handle_roster(&mut self, current: Option<&Joined>) {
         let MissedEvents { responses, mut departed } = std::mem::take(&mut self.missed);
-        let mut infos = Vec::with_capacity(participants.len() + departed.len());
-        for participant in participants.iter().filter(|p| self.sees(p)) {
-            departed.remove(&participant.sid);
-            infos.push(self.info(participant));
+        let others = current.iter().flat_map(|current| &current.others);
+        let others: Vec<_> = others.filter(|other| self.sees(other)).collect();
+        for other in &others {
+            departed.remove(&other.sid);
         }
-        if let Some(me) = participants.iter().find(|p| p.sid == self.me.sid) {
-            self.me.permission = me.permission.clone();
-            self.me.description = Description::of(me);
-        }
+
         // Clients know others by identity, so one that has joined again must come last.
-        let infos: Vec<_> = departed.into_values().chain(infos).collect();
+        let own = current.map(|current| self.info(&current.participant).encode_to_vec());
+        let mut infos: Vec<_> = departed.values().map(roster_frames::info).collect();
+        infos.extend(own.as_deref());
+        infos.extend(others.into_iter().map(roster_frames::info));
         if !infos.is_empty() {
-            self.send(Response::Update(pb::ParticipantUpdate { participants: infos }));
+            self.send_frame(roster_frames::update(&infos));
         }
-        if let Some(room) = room {
+
+        if let Some(Joined { participant, room, .. }) = current {
+            self.me.permission = participant.permission.clone();
+            self.me.description = Description::of(participant);
             self.send(Response::RoomUpdate(pb::RoomUpdate { room: Some(convert::room(room)) }));
         }
         for response in responses {
@@ -377,7 +390,7 @@ impl Signal {
             self.outputs.push_back(Output::Close);
             return;
         }
-        self.outputs.push_back(Output::Resync(self.me.room.clone()));
+        self.outputs.push_back(Output::Resync);
         self.send_to_node(Message::Resumed);
         self.refresh(now);
     }
@@ -391,14 +404,19 @@ impl Signal {
         }));
     }
 
+    fn send_join(&mut self, joined: Joined) {
+        let response = Box::new(self.join_response(&joined));
+        let mut others = joined.others;
+        others.retain(|other| self.sees(other));
+        self.outputs.push_back(Output::Join { response, others });
+    }
+
     fn join_response(&self, joined: &Joined) -> pb::JoinResponse {
-        let others = joined.others.iter().filter(|p| p.sid != self.me.sid && self.sees(p));
         let codecs = convert::codec_list(&self.profile.codecs);
         let (ping_interval, ping_timeout) = self.profile.failover.pings_s();
         pb::JoinResponse {
             room: Some(pb::Room { enabled_codecs: codecs.clone(), ..convert::room(&joined.room) }),
             participant: Some(self.info(&joined.participant)),
-            other_participants: others.map(convert::participant_info).collect(),
             server_version: DIALECT_VERSION.to_owned(),
             ice_servers: self.profile.ice_servers.clone(),
             subscriber_primary: !self.profile.single_pc && self.me.permission.can_subscribe,
@@ -438,9 +456,10 @@ impl Signal {
         info
     }
 
-    /// The node filters hidden participants; this is defence in depth.
+    /// Whether the client is shown a participant as another one. The node filters them too; this is
+    /// defence in depth.
     fn sees(&self, participant: &Participant) -> bool {
-        !participant.permission.hidden || participant.sid == self.me.sid
+        !participant.permission.hidden && participant.sid != self.me.sid
     }
 
     /// The token's API key was revoked: the client needs a token of another one to resume.
@@ -478,6 +497,13 @@ impl Signal {
             SocketState::Up => self.outputs.push_back(Output::Send(Box::new(response))),
             SocketState::Lost { .. } => self.missed.keep(response),
             SocketState::Expected { .. } | SocketState::Over => {}
+        }
+    }
+
+    /// Sends what the full update after a resume would repeat.
+    fn send_frame(&mut self, frame: Bytes) {
+        if matches!(self.link, SocketState::Up) {
+            self.outputs.push_back(Output::Frame(frame));
         }
     }
 

@@ -84,7 +84,7 @@ fn a_resume_brings_the_missed_answer_and_starts_the_next_request_for_a_data_blob
     assert!(bench.drain().rest.is_empty());
 
     bench.connect();
-    bench.signal.handle_roster(None, &[]);
+    bench.signal.handle_roster(None);
     assert!(matches!(bench.drain().said(), Response::GetDataBlobResponse(_)));
     assert!(matches!(bench.rest.as_slice(), [Output::DataBlob { .. }]));
 }

@@ -37,7 +37,7 @@ fn update(handles: &[u16]) -> SessionEvent {
         let track = DataTrack { sid, id: DataTrackId(1), subscriber_handle: 9, spec };
         ada.data_tracks.insert(track.sid.clone(), track);
     }
-    SessionEvent::Participants(vec![ada])
+    SessionEvent::OwnParticipant(ada)
 }
 
 /// What the client knows of its own tracks.

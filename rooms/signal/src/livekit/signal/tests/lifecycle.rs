@@ -37,7 +37,7 @@ fn data_without_the_right_to_send_it_is_dropped() {
     let mut me = fixtures::participant("ada", &[]);
     me.permission.can_publish_data = false;
     bench.event(SessionEvent::Permission(me));
-    let payload = bytes::Bytes::new();
+    let payload = Bytes::new();
     bench.event(SessionEvent::DataFromClient { delivery: Delivery::Reliable, payload });
     assert!(bench.reported.is_empty());
 }
@@ -117,18 +117,21 @@ fn who_comes_back_hears_reconnect_first_then_everything_that_changed() {
     bench.disconnect();
     let mut gone = fixtures::participant("bob", &[]);
     gone.state = ParticipantState::Disconnected;
-    bench.event(SessionEvent::Left(vec![(gone, LeaveReason::ClientInitiated)]));
-    bench.event(SessionEvent::Participants(vec![fixtures::participant("eve", &[])]));
+    bench.event(departed(gone, LeaveReason::ClientInitiated));
+    bench.event(changed(vec![fixtures::participant("eve", &[])]));
     let publication = fixtures::publication("TR_cam", Source::Camera);
     bench.event(SessionEvent::Published { cid: "cam".to_owned(), publication });
     bench.event(SessionEvent::Speakers(Vec::new()));
     assert!(bench.sent.is_empty());
     bench.connect();
     assert!(matches!(bench.said(), Response::Reconnect(_)));
-    assert!(matches!(bench.rest.as_slice(), [Output::Resync(room)] if room.as_str() == "standup"));
+    assert!(matches!(bench.rest.as_slice(), [Output::Resync]));
     assert!(matches!(bench.reported.as_slice(), [Message::Resumed]));
-    let roster = [fixtures::participant("ada", &[]), fixtures::participant("eve", &[])];
-    bench.signal.handle_roster(Some(&fixtures::room("standup")), &roster);
+    bench.signal.handle_roster(Some(&Joined {
+        participant: fixtures::participant("ada", &[]),
+        room: fixtures::room("standup"),
+        others: vec![fixtures::participant("eve", &[]).into()],
+    }));
     bench.drain();
     let [Response::Update(update), Response::RoomUpdate(_), Response::TrackPublished(_)] =
         bench.sent.as_slice()
@@ -220,7 +223,7 @@ fn the_next_resume_may_be_made_to_fail_once() {
         assert!(matches!(bench.rest.as_slice(), [Output::Close]));
         bench.disconnect();
         bench.connect();
-        assert!(matches!(bench.rest.as_slice(), [Output::Resync(_)]));
+        assert!(matches!(bench.rest.as_slice(), [Output::Resync]));
     }
 }
 
@@ -252,6 +255,6 @@ fn responses_kept_for_a_client_that_is_away_have_a_limit() {
         bench.event(SessionEvent::Muted { track: "TR_cam".into(), muted: true });
     }
     bench.connect();
-    bench.signal.handle_roster(None, &[]);
+    bench.signal.handle_roster(None);
     assert_eq!(bench.drain().sent.len(), MISSED_MAX);
 }

@@ -19,7 +19,9 @@ use proto::{
 use super::*;
 use crate::{
     fixtures,
-    node_api::{Leave, Moved, NodeError, Pc, Section, SessionEvent, Simulation, Speaker},
+    node_api::{
+        Leave, Moved, NodeError, Pc, RosterUpdate, Section, SessionEvent, Simulation, Speaker,
+    },
 };
 
 mod data_blobs;
@@ -56,7 +58,7 @@ impl Bench {
         let joined = Joined {
             participant: fixtures::participant("ada", &[]),
             room: fixtures::room("standup"),
-            others: vec![fixtures::participant("bob", &[("TR_bob", Source::Camera)])],
+            others: vec![fixtures::participant("bob", &[("TR_bob", Source::Camera)]).into()],
         };
         let now = Moment { at: Instant(1), wall: LogTime(platform_auth::fixtures::NOW_S * 1000) };
         let signal = Signal::new(now, profile, joined, opening);
@@ -105,6 +107,10 @@ impl Bench {
         while let Some(output) = self.signal.poll_output() {
             match output {
                 Output::Send(response) => self.sent.push(*response),
+                Output::Frame(frame) => self.sent.push(decode(frame)),
+                Output::Join { response, others } => {
+                    self.sent.push(decode(roster_frames::join(&response, &others)));
+                }
                 Output::Node(message) => self.reported.push(*message),
                 Output::Refresh(token) => self.fresh.push(*token),
                 other => self.rest.push(other),
@@ -140,6 +146,18 @@ impl Bench {
     fn is_over(&self) -> bool {
         matches!(self.rest.last(), Some(Output::End))
     }
+}
+
+fn decode(frame: Bytes) -> Response {
+    pb::SignalResponse::decode(frame).unwrap().message.unwrap()
+}
+
+fn changed(participants: Vec<Participant>) -> SessionEvent {
+    SessionEvent::Roster(RosterUpdate::new(participants.into_iter().map(RosterEntry::from)))
+}
+
+fn departed(participant: Participant, reason: LeaveReason) -> SessionEvent {
+    SessionEvent::Roster(RosterUpdate::new([RosterEntry::departed(participant, reason)]))
 }
 
 fn add_track(cid: &str) -> Request {
@@ -203,13 +221,12 @@ fn hidden_participants_are_never_shown_to_others() {
     let mut hidden = fixtures::participant("spy", &[]);
     hidden.permission.hidden = true;
     let mut bench = Bench::up(|_| ());
-    bench.event(SessionEvent::Participants(vec![hidden.clone()]));
+    bench.event(changed(vec![hidden.clone()]));
     assert!(bench.sent.is_empty());
-    bench
-        .event(SessionEvent::Participants(vec![hidden.clone(), fixtures::participant("bob", &[])]));
+    bench.event(changed(vec![hidden.clone(), fixtures::participant("bob", &[])]));
     assert!(matches!(bench.said(), Response::Update(u) if u.participants.len() == 1));
     hidden.sid = "PA_ada".into();
-    bench.event(SessionEvent::Participants(vec![hidden]));
+    bench.event(SessionEvent::OwnParticipant(hidden));
     assert!(matches!(bench.said(), Response::Update(_)), "but to themselves");
 }
 
@@ -520,7 +537,7 @@ fn what_others_do_is_told_in_the_words_of_the_dialect() {
         allowed: false,
     });
     assert!(matches!(bench.said(), Response::SubscriptionPermissionUpdate(u) if !u.allowed));
-    bench.event(SessionEvent::Room(fixtures::room("standup")));
+    bench.event(SessionEvent::Room(fixtures::room("standup").into()));
     assert!(matches!(bench.said(), Response::RoomUpdate(u) if u.room.is_some()));
     let refusal = refusal(ErrorCode::TrackNotFound);
     bench.event(SessionEvent::SubscriptionRefused { track: "TR_x".into(), refusal });
@@ -562,12 +579,12 @@ fn new_rights_and_descriptions_are_told_with_a_fresh_token() {
     let fresh = &bench.fresh[0];
     assert_eq!(fresh.video.as_ref().unwrap().can_publish, Some(false));
     assert_eq!(fresh.metadata.as_deref(), Some("muted"));
-    assert!(bench.event(SessionEvent::Participants(vec![me.clone()])).fresh.is_empty());
+    assert!(bench.event(SessionEvent::OwnParticipant(me.clone())).fresh.is_empty());
 
     // Changes in a row make one more token.
     for name in ["Ada", "Ada L."] {
         me.name = name.to_owned();
-        assert!(bench.event(SessionEvent::Participants(vec![me.clone()])).fresh.is_empty());
+        assert!(bench.event(SessionEvent::OwnParticipant(me.clone())).fresh.is_empty());
     }
     assert_eq!(bench.pass(REFRESH_PAUSE).fresh[0].name.as_deref(), Some("Ada L."));
     assert!(bench.pass(REFRESH_PAUSE).fresh.is_empty());
@@ -653,7 +670,7 @@ fn who_left_is_told_with_the_reason() {
     let mut bench = Bench::up(|_| ());
     let mut gone = fixtures::participant("bob", &[]);
     gone.state = ParticipantState::Disconnected;
-    bench.event(SessionEvent::Left(vec![(gone, LeaveReason::Removed)]));
+    bench.event(departed(gone, LeaveReason::Removed));
     let Response::Update(update) = bench.said() else { panic!() };
     let reason = update.participants[0].disconnect_reason();
     assert_eq!(reason, pb::DisconnectReason::ParticipantRemoved);

@@ -1,0 +1,257 @@
+//! A room's roster as its local sessions see it, and when they hear of its changes. Pure.
+//!
+//! Telling n sessions of each of n joins takes n squared frames. So a large room collects the
+//! changes of listeners, for a time that grows with its sessions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use proto::{
+    grant::ParticipantKind,
+    id::{Identity, ParticipantSid},
+    room::{Participant, Room},
+};
+use rooms_signal::node_api::{RosterEntry, RosterUpdate, SessionEvent};
+
+/// A room with at most so many local sessions is small: they hear of everything at once.
+pub(super) const SMALL_ROOM_SESSIONS_MAX: usize = 48;
+/// Most ticks that a batch is collected for: 3 s, as LiveKit's server does in rooms of any size.
+const BATCH_TICKS_MAX: usize = 12;
+/// Batches that a large room sends early within one tick. Further ones wait for the tick, so that a
+/// publisher cannot turn each of its requests into thousands of frames.
+const EARLY_BATCHES_MAX: usize = 2;
+
+/// How soon a large room must hear of a change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// Listeners, and the room's counts.
+    #[default]
+    Batched,
+    /// Publishers, agents, and the room's other fields.
+    Early,
+    /// A new track: SDKs drop its media if they do not know its publisher by the offer.
+    Immediate,
+}
+
+/// The changes that the sessions have not heard of.
+#[derive(Debug, Default)]
+struct Batch {
+    entries: BTreeMap<Identity, RosterEntry>,
+    /// Who has joined, with the sessions that were told so ahead of the batch.
+    newcomers: BTreeMap<Identity, BTreeSet<ParticipantSid>>,
+    has_room_changed: bool,
+    urgency: Urgency,
+    ticks: usize,
+}
+
+/// The roster of one room with local sessions.
+#[derive(Debug)]
+pub(super) struct RosterFeed {
+    room: Room,
+    /// Those that are present and not hidden, including the changes in `batch`.
+    visible: BTreeMap<Identity, RosterEntry>,
+    batch: Batch,
+    batches_since_tick: usize,
+}
+
+impl RosterFeed {
+    pub(super) fn new(room: Room, participants: impl Iterator<Item = Participant>) -> Self {
+        let visible = participants.filter(|participant| !participant.permission.hidden);
+        let visible = visible.map(|participant| (participant.identity.clone(), participant.into()));
+        Self { room, visible: visible.collect(), batch: Batch::default(), batches_since_tick: 0 }
+    }
+
+    /// Everybody whom `viewer` sees beside itself.
+    pub(super) fn others(&self, viewer: &Identity) -> Vec<RosterEntry> {
+        let others = self.visible.iter().filter(|(identity, _)| *identity != viewer);
+        others.map(|(_, entry)| entry.clone()).collect()
+    }
+
+    /// Notes that a participant has joined, changed or left.
+    pub(super) fn set_participant(&mut self, entry: RosterEntry) {
+        let identity = entry.identity.clone();
+        let old = self.visible.remove(&identity);
+        let is_visible = entry.leave_reason().is_none() && !entry.permission.hidden;
+
+        if is_visible {
+            self.visible.insert(identity.clone(), entry.clone());
+            if old.is_none() {
+                self.batch.newcomers.insert(identity.clone(), BTreeSet::new());
+            }
+        } else {
+            self.batch.newcomers.remove(&identity);
+        }
+
+        if !entry.permission.hidden {
+            self.batch.urgency = self.batch.urgency.max(urgency_of(old.as_deref(), &entry));
+            self.batch.entries.insert(identity, entry);
+        } else if old.is_some() {
+            // An earlier change would reveal it to those who join before the batch is sent.
+            self.batch.entries.remove(&identity);
+        }
+    }
+
+    /// Notes that the room has changed.
+    pub(super) fn set_room(&mut self, room: Room) {
+        if room.settings != self.room.settings || room.recording != self.room.recording {
+            self.batch.urgency = self.batch.urgency.max(Urgency::Early);
+        }
+        self.room = room;
+        self.batch.has_room_changed = true;
+    }
+
+    /// Whether so many local sessions are to get the batch now, all at once.
+    pub(super) const fn is_urgent(&self, sessions: usize) -> bool {
+        match self.batch.urgency {
+            _ if sessions <= SMALL_ROOM_SESSIONS_MAX => true,
+            Urgency::Batched => false,
+            Urgency::Early => self.batches_since_tick < EARLY_BATCHES_MAX,
+            Urgency::Immediate => true,
+        }
+    }
+
+    /// Counts a tick, and returns whether the batch is due for so many local sessions.
+    pub(super) fn tick(&mut self, sessions: usize) -> bool {
+        self.batches_since_tick = 0;
+        if self.batch.entries.is_empty() && !self.batch.has_room_changed {
+            return false;
+        }
+
+        self.batch.ticks += 1;
+        let ticks_max = sessions.div_ceil(SMALL_ROOM_SESSIONS_MAX).min(BATCH_TICKS_MAX);
+        self.batch.ticks >= ticks_max || self.is_urgent(sessions)
+    }
+
+    /// Takes the batch, as the events for every session.
+    pub(super) fn take_batch(&mut self) -> Vec<SessionEvent> {
+        let batch = std::mem::take(&mut self.batch);
+        self.batches_since_tick += 1;
+
+        let mut events = Vec::new();
+        if !batch.entries.is_empty() {
+            events.push(SessionEvent::Roster(RosterUpdate::new(batch.entries.into_values())));
+        }
+        if batch.has_room_changed {
+            events.push(SessionEvent::Room(self.room.clone().into()));
+        }
+        events
+    }
+
+    /// The entry of a participant whose join waits in the batch, and the sessions that know it.
+    pub(super) fn newcomer(
+        &mut self,
+        identity: &Identity,
+    ) -> Option<(&RosterEntry, &mut BTreeSet<ParticipantSid>)> {
+        let informed = self.batch.newcomers.get_mut(identity)?;
+        Some((self.visible.get(identity)?, informed))
+    }
+}
+
+fn urgency_of(old: Option<&Participant>, new: &Participant) -> Urgency {
+    let was_published = |track| {
+        old.is_some_and(|old| {
+            old.publications.contains_key(track) || old.data_tracks.contains_key(track)
+        })
+    };
+    let is_on_stage = |participant: &Participant| {
+        participant.is_publisher() || participant.kind == ParticipantKind::Agent
+    };
+
+    if !new.publications.keys().chain(new.data_tracks.keys()).all(was_published) {
+        Urgency::Immediate
+    } else if is_on_stage(new) || old.is_some_and(is_on_stage) {
+        Urgency::Early
+    } else {
+        Urgency::Batched
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proto::{
+        media::{MediaKind, Source},
+        room::{LeaveReason, Publication, RoomSettings},
+        time::LogTime,
+    };
+
+    use super::*;
+
+    const LARGE: usize = 5000;
+
+    fn hall() -> Room {
+        Room {
+            sid: "RM_1".into(),
+            name: "hall".into(),
+            settings: RoomSettings::default(),
+            created_at: LogTime(0),
+            participants: 0,
+            publishers: 0,
+            recording: false,
+        }
+    }
+
+    fn listener(identity: &str) -> Participant {
+        Participant::new(format!("PA_{identity}").into(), identity.into())
+    }
+
+    fn speaker(identity: &str) -> Participant {
+        let track = Publication::new("TR_1".into(), MediaKind::Audio, Source::Microphone);
+        Participant { publications: [(track.sid.clone(), track)].into(), ..listener(identity) }
+    }
+
+    fn feed() -> RosterFeed {
+        RosterFeed::new(hall(), [speaker("ada"), listener("bob")].into_iter())
+    }
+
+    #[test]
+    fn listeners_wait_longer_the_larger_the_room_but_who_joins_sees_them() {
+        for (sessions, ticks) in [(49, 2), (480, 10), (LARGE, BATCH_TICKS_MAX)] {
+            let mut feed = feed();
+            feed.set_participant(listener("eve").into());
+            feed.set_participant(RosterEntry::departed(listener("bob"), LeaveReason::Removed));
+            feed.set_room(Room { participants: 2, ..hall() });
+            assert!(feed.is_urgent(SMALL_ROOM_SESSIONS_MAX) && !feed.is_urgent(sessions));
+            assert!(feed.others(&"ada".into()).iter().map(|who| who.identity.as_str()).eq(["eve"]));
+
+            assert_eq!((1..100).find(|_| feed.tick(sessions)), Some(ticks));
+            assert_eq!(feed.take_batch().len(), 2);
+            assert!(!(1..100).any(|_| feed.tick(sessions)));
+        }
+    }
+
+    #[test]
+    fn a_restless_publisher_waits_for_the_tick_but_a_new_track_never_does() {
+        let mut feed = feed();
+        for _ in 0..EARLY_BATCHES_MAX {
+            feed.set_participant(speaker("ada").into());
+            assert!(feed.is_urgent(LARGE));
+            feed.take_batch();
+        }
+        feed.set_participant(speaker("bob").into());
+        assert!(feed.is_urgent(LARGE));
+        feed.take_batch();
+
+        feed.set_participant(listener("ada").into());
+        assert!(!feed.is_urgent(LARGE));
+        assert!(feed.tick(LARGE));
+    }
+
+    #[test]
+    fn the_start_of_a_recording_does_not_wait() {
+        let mut feed = feed();
+        feed.set_room(Room { recording: true, ..hall() });
+        assert!(feed.is_urgent(LARGE));
+    }
+
+    #[test]
+    fn a_batch_does_not_reveal_who_has_been_hidden_since() {
+        let mut feed = feed();
+        let mut eve = listener("eve");
+        feed.set_participant(eve.clone().into());
+        eve.permission.hidden = true;
+        feed.set_participant(eve.into());
+
+        assert!(feed.newcomer(&"eve".into()).is_none());
+        assert!(feed.take_batch().is_empty());
+        assert_eq!(feed.others(&"ada".into()).len(), 1);
+    }
+}
