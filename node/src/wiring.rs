@@ -17,11 +17,10 @@ use proto::{egress::command::Quota, media::Codec};
 use rooms_control::NodeGauges;
 use rooms_signal::node_api::{Call, Request, Requests};
 use rooms_webhooks::Webhooks;
-use sfu_shard::api::Command;
 use storage_store::Store;
 use tokio::{
     net::TcpListener,
-    signal::unix::{Signal, SignalKind, signal},
+    signal::unix::{SignalKind, signal},
     sync::{mpsc, oneshot, watch},
     task::JoinHandle,
 };
@@ -32,6 +31,7 @@ use crate::{
     library::MediaService,
     media::Media,
     reload::{Reloader, SharedSettings},
+    signals::StopSignals,
     systemd,
     telemetry::{self, Metrics},
     turn,
@@ -60,17 +60,15 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
-    let Media { live, shards, gauges, requests, .. } = media;
+    let Media { live, shards, gauges, requests, routes, tcp, .. } = media;
     let metrics =
         Metrics::start(shards.clone(), gauges.clone(), cluster.clone(), config.data.clone())?;
-    let process =
-        Process::start(telemetry::build(), config.drain_s, readiness(&requests), cluster.mesh());
+    let process = start_process(&config, &requests, &cluster)?;
 
     let (reloads, reload_requests) = mpsc::channel(1);
     let mut api = gateway_config(&config, &shared, &live, reloads);
     let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
-    let turn =
-        turn::start(&config, &addresses, media.routes, media.tcp, &log, &tls, &mut api).await?;
+    let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
@@ -78,7 +76,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let gateway = gateway.with_mesh(cluster.mesh()).with_slides(&store);
     let library =
         start_library(&config, &gateway, &cluster, &log, &store, &live, &shards, &shared)?;
-    let gateway = with_streams(gateway.with_endpoints(library.endpoints()), &live, &services);
+    let gateway = with_streams(gateway, &live, &library, &services, &cluster);
     let operators = OperatorService::start(&config.operators, gateway.state())?;
     let gateway = gateway.with_operators(operators.clone());
     let listener = listen(&config, &tls, &live).await?;
@@ -88,7 +86,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         .router(webhooks.clone(), live.registry())
         .merge(admin_routes(&config, &shared, &cluster, log, &store, &process, probe)?)
         .merge(join.router(shared.keys.clone()))
-        .merge(live.routes().merge(library.routes()));
+        .merge(live.routes().merge(library.routes()).merge(edge_routes(&live, &process)));
     let server = HttpServer::spawn(gateway.clone(), listener, routes);
     let reloader = Reloader {
         shared,
@@ -102,7 +100,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         turn: turn.as_ref().map(sfu_turn::Turn::issuer),
     };
     let reloader = tokio::spawn(reloader.run(config.clone(), hangups, reload_requests));
-    let removal = follow_removal(&store, &gateway, &live);
+    let removal = follow_removal(&store, &gateway, &live, Arc::clone(&process));
     systemd::ready(Arc::clone(&process), shards.clone());
 
     unless_failing(&cluster, drain(&config, &gateway, &gauges, &process, signals)).await?;
@@ -121,12 +119,30 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
 
 /// Lets the back end admit publishers and viewers, and the gateway serve and control streams.
 /// The library must have started: an encoder that came before its failover would take its name.
-fn with_streams(gateway: Gateway, live: &LiveService, services: &ChatServices) -> Gateway {
+fn with_streams(
+    gateway: Gateway,
+    live: &LiveService,
+    library: &MediaService,
+    services: &ChatServices,
+    cluster: &ClusterHandle,
+) -> Gateway {
     let registry = live.registry();
     registry.set_back_end(services.stream_back_end());
 
     let control = live_service::control::endpoints(gateway.state(), &registry);
-    gateway.with_endpoints(control).with_files(live.files())
+    let edges =
+        live_service::edges::endpoints(gateway.state(), &cluster.mesh(), live.edge_server());
+    let endpoints = library.endpoints().merge(control).merge(edges);
+    gateway.with_endpoints(endpoints).with_files(live.files())
+}
+
+/// The routes for edges, which prefer a node that is ready.
+fn edge_routes(live: &LiveService, process: &Arc<Process>) -> axum::Router {
+    let process = Arc::clone(process);
+    live.edge_server().router(Arc::new(move || {
+        let process = Arc::clone(&process);
+        Box::pin(async move { process.readiness().await == Some(Ok(())) })
+    }))
 }
 
 /// Refuses what cannot work on this host, and makes the data directory. Returns the addresses for
@@ -150,23 +166,6 @@ async fn start_webhooks(
     Ok(webhooks)
 }
 
-/// SIGTERM and SIGINT. They are caught from the start, or else a container's first process would
-/// ignore them while it waits for its peers.
-struct StopSignals(Signal, Signal);
-
-impl StopSignals {
-    fn new() -> std::io::Result<Self> {
-        Ok(Self(signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?))
-    }
-
-    async fn next(&mut self) {
-        tokio::select! {
-            _ = self.0.recv() => {}
-            _ = self.1.recv() => {}
-        }
-    }
-}
-
 /// The task that serves HTTP.
 struct HttpServer {
     task: JoinHandle<std::io::Result<()>>,
@@ -188,6 +187,16 @@ impl HttpServer {
             tracing::warn!("some sockets did not close in time");
         }
     }
+}
+
+fn start_process(
+    config: &Config,
+    requests: &Requests,
+    cluster: &ClusterHandle,
+) -> anyhow::Result<Arc<Process>> {
+    let site = config.cluster.site()?;
+    let probe = readiness(requests);
+    Ok(Process::start(telemetry::build(), site, config.drain_s, probe, cluster.mesh()))
 }
 
 fn readiness(requests: &Requests) -> ReadinessProbe {
@@ -240,8 +249,7 @@ async fn shut(
     if let Err(error) = cluster.shutdown().await {
         tracing::error!(%error, "the log did not close cleanly; the next start repairs it");
     }
-    stop_shards(shards);
-    tokio::task::spawn_blocking(move || threads.join()).await?;
+    crate::media::stop_shards(shards, threads).await?;
     tracing::info!("stopped");
     Ok(())
 }
@@ -252,7 +260,7 @@ async fn listen(config: &Config, tls: &Tls, live: &LiveService) -> anyhow::Resul
     let listener = TcpListener::bind(address).await;
     let listener = listener.with_context(|| format!("listening on {address}"))?;
 
-    crate::live::rtmps::start(config, tls, live).await?;
+    crate::live::rtmps::start(config, tls, live.rtmp_server()).await?;
     crate::live::srt::start(config, live).await?;
     Ok(listener)
 }
@@ -337,18 +345,7 @@ fn gateway_config(
     gateway::Config {
         keys: shared.keys.clone(),
         dev: config.dev,
-        behind_proxy: config.behind_proxy,
-        path_prefix: config.path_prefix().unwrap_or_default().into(),
-        ice_servers: config
-            .rtc
-            .ice_servers
-            .iter()
-            .map(|server| gateway::IceServer {
-                urls: server.urls.clone(),
-                username: server.username.clone(),
-                credential: server.credential.clone(),
-            })
-            .collect(),
+        region: config.cluster.region.clone(),
         reloads: Some(reloads),
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
         brand: shared.brand.clone(),
@@ -363,8 +360,7 @@ fn gateway_config(
             images: config.images(),
             is_mixing_disabled: !live.has_worker(),
         },
-        limits: config.gateway_limits(),
-        ..gateway::Config::default()
+        ..config.http_settings()
     }
 }
 
@@ -380,12 +376,18 @@ fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
 }
 
 /// Sends clients and encoders elsewhere when this node is removed from its cluster.
-fn follow_removal(store: &Store, gateway: &Gateway, live: &LiveService) -> JoinHandle<()> {
+fn follow_removal(
+    store: &Store,
+    gateway: &Gateway,
+    live: &LiveService,
+    process: Arc<Process>,
+) -> JoinHandle<()> {
     let api = gateway.state().clone();
     let streams = live.registry();
     tokio::spawn(store.clone().follow_removal(move |is_leaving| {
         api.set_leaving(is_leaving);
         streams.set_leaving(is_leaving);
+        process.set_leaving(is_leaving);
     }))
 }
 
@@ -450,13 +452,4 @@ async fn transfer_leadership(cluster: &ClusterHandle) {
 async fn wait_for(mut stopped: watch::Receiver<bool>) {
     // An error means that the sender is gone, which is a stop as well.
     let _ = stopped.wait_for(|stopped| *stopped).await;
-}
-
-/// Stops the media threads; they close their peers first.
-fn stop_shards(shards: &[sfu_shard::ShardHandle]) {
-    for shard in shards {
-        if shard.send(Command::Stop).is_err() {
-            tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
-        }
-    }
 }

@@ -49,7 +49,7 @@ export class JoiningCluster extends Cluster {
     for (const node of nodes) {
       await until(`the voters ${ids}`, async () => {
         const status = await this.status(node);
-        const members = [...status.matchAll(/^\s*(\d+)\s.*\b(voter|learner)\b/gm)].map(([, id, role]) => `${role} ${id}`);
+        const members = [...status.matchAll(/^\s*(\d+)\s.*\b(voter|standby|learner)\b/gm)].map(([, id, role]) => `${role} ${id}`);
         if (`${members}` !== `${ids.map((id) => `voter ${id}`)}` || status.includes("in progress")) throw new Error(status);
         return (await fetch(`${node.http}/readyz`)).ok;
       });

@@ -5,7 +5,7 @@
 //! `commands` and `storage_commands` what `stoa cluster` does; `backup` backups and their
 //! restoring; `output` what they print; `upgrade` rolling upgrades; `process` status and restart of
 //! a node's process; `monitor` and `monitor_routes` its health and figures; `build_info` the
-//! version line.
+//! version line; `site` where a node is; `regions` the nearest nodes, which anybody may ask for.
 
 pub mod backup;
 mod build_info;
@@ -16,7 +16,9 @@ mod monitor;
 mod monitor_routes;
 mod output;
 mod process;
+mod regions;
 mod routes;
+mod site;
 pub mod storage_commands;
 mod storage_routes;
 mod upgrade;
@@ -27,7 +29,8 @@ pub use self::{
     model::AddNodeRequest,
     monitor::{MetricsProbe, Monitor},
     output::say,
-    process::{Process, ReadinessProbe},
+    process::{Process, ReadinessProbe, round_trips_between},
     routes::{Admin, router},
+    site::{Coordinates, Site},
     upgrade::Upgrade,
 };

@@ -21,6 +21,7 @@ pub struct AddNodeRequest {
 
 /// One node, as operators see it.
 #[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Node {
     /// Its id.
     pub(crate) node: u16,
@@ -30,6 +31,12 @@ pub(crate) struct Node {
     pub(crate) http: String,
     /// `voter` or `learner`.
     pub(crate) role: String,
+    /// It is a learner that gets a vote when one is free.
+    #[serde(default)]
+    pub(crate) standby: bool,
+    /// It has joined with `cluster.learner`.
+    #[serde(default)]
+    pub(crate) never_votes: bool,
     /// It leads.
     pub(crate) leads: bool,
     /// The node that answers has a link to it, or is it.
@@ -70,6 +77,8 @@ pub(crate) struct ProcessStatus {
     pub(crate) draining: bool,
     /// Its `drain_s`.
     pub(crate) drain_seconds: u64,
+    pub(crate) region: Option<String>,
+    pub(crate) public_url: Option<String>,
 }
 
 /// What starts a process again after it exits.

@@ -31,12 +31,18 @@ impl Drop for Progress {
 }
 
 pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
-    let head = [" node", "role", "state", "address", "http", "program", "levels", "applied"];
+    let head =
+        [" node", "role", "state", "region", "address", "http", "program", "levels", "applied"];
     let rows = status.nodes.iter().map(|node| {
         let state = match (node.leads, node.linked) {
             (true, _) => "leads",
             (false, true) => "follows",
             (false, false) => "not reached",
+        };
+        let role = match (node.standby, node.never_votes) {
+            (true, _) => "standby",
+            (false, true) => "learner (never votes)",
+            (false, false) => node.role.as_str(),
         };
         let held = if node.holds == Some(true) { ",held" } else { "" };
         let levels = node
@@ -46,8 +52,9 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
         let given = |text: &str| or_dash(Some(text).filter(|text| !text.is_empty()));
         [
             format!("{:>5}", node.node),
-            node.role.clone(),
+            role.to_owned(),
             state.to_owned(),
+            or_dash(node.process.as_ref().and_then(|process| process.region.as_ref())),
             given(&node.address),
             given(&node.http),
             or_dash(node.program.as_ref()),

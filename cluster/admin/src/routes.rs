@@ -1,7 +1,7 @@
-//! Routes of the admin API. All require a token with the claim `nodeAdmin`.
+//! Routes of the admin API. All but those of `regions` require a token with the claim `nodeAdmin`.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs::File,
     io::{self, BufWriter, Seek as _, SeekFrom, Write},
     path::PathBuf,
@@ -43,7 +43,7 @@ use crate::{
     monitor::Monitor,
     monitor_routes,
     process::Process,
-    storage_routes,
+    regions, storage_routes,
     upgrade::check_restart,
 };
 
@@ -83,10 +83,18 @@ type Shared = State<Arc<Admin>>;
 #[derive(Clone)]
 pub(crate) struct Operator(pub(crate) String);
 
+/// The kinds of learners, which raft does not tell apart.
+#[derive(Default)]
+struct Learners {
+    standbys: Vec<NodeId>,
+    never_voting: BTreeSet<NodeId>,
+}
+
 /// The routes.
 pub fn router(admin: Admin) -> Router {
     let authenticator = Authenticator::new(admin.keys.clone(), admin.log.clone());
     let guard = middleware::from_fn_with_state(authenticator, authorize);
+    let public = regions::router(admin.cluster.clone(), Arc::clone(&admin.process));
     let routes = [
         ("/v1/nodes", get(nodes).post(add)),
         ("/v1/nodes/drain", post(drain)),
@@ -111,6 +119,7 @@ pub fn router(admin: Admin) -> Router {
             router.route(path, methods.route_layer(guard.clone()))
         })
         .with_state(Arc::new(admin))
+        .merge(public)
 }
 
 async fn authorize(caller: Caller, mut request: Request, next: Next) -> Result<Response, Error> {
@@ -194,6 +203,15 @@ impl Admin {
         Ok(())
     }
 
+    async fn learners(&self) -> Result<Learners, NodeError> {
+        let mut never_voting = self.cluster.members();
+        let read = self.log.read(move |rows| {
+            never_voting.retain(|node| joins::never_votes(rows, *node));
+            Learners { standbys: joins::standbys(rows), never_voting }
+        });
+        read.await
+    }
+
     /// Warns from a member's first link at a new address until that is stored. Before then, an
     /// empty node at the new address would not replace it.
     fn address_warnings(&self, hellos: &Hellos) -> Vec<String> {
@@ -260,6 +278,11 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         Err(error) => warnings.push(format!("The stored objects could not be counted: {error}.")),
     }
 
+    let learners = admin.learners().await.unwrap_or_else(|error| {
+        warnings.push(format!("The kinds of learners could not be read: {}.", error.message));
+        Learners::default()
+    });
+
     let locations = admin.cluster.locations();
     let node = |(id, (member, role)): (NodeId, (Member, Role))| {
         let linked = id == status.node || peers.contains_key(&id);
@@ -270,6 +293,8 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
             address: location.map_or(member.address, cluster_raft::Location::address),
             http: location.map_or(member.http, |location| location.actual.http.clone()),
             role: role.to_string(),
+            standby: role == Role::Learner && learners.standbys.contains(&id),
+            never_votes: learners.never_voting.contains(&id),
             leads: status.leader == Some(id),
             linked,
             trouble: admin.cluster.last_link_error(id).filter(|_| !linked),

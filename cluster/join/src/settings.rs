@@ -8,8 +8,9 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use axum::http::Uri;
+use cluster_admin::{Coordinates, Site};
 use cluster_raft::{Advertised, LevelOptions, Member, Timing};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,8 @@ use crate::{
 const REPLACE_AFTER_S: u32 = 45;
 /// The default of `cluster.voters`: two may fail, and a write waits for three disks.
 const VOTERS: u16 = 5;
+/// As long as the value of a Kubernetes label.
+const REGION_BYTES_MAX: usize = 63;
 
 /// How a node takes part in a cluster. An empty text or path means none.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -41,6 +44,16 @@ pub struct Settings {
     /// The URL at which clients reach this node when another one sends them here, such as
     /// `https://b.example.org`. Empty means the address that it listens on.
     pub http: String,
+    /// The name of this node's region, such as `eu-central`: up to 63 letters, digits, dots,
+    /// hyphens and underscores. Clients are told it when they join a call.
+    pub region: String,
+    /// The URL of this node, or of its region's load balancer, that `/v1/nearest` tells anybody
+    /// who asks. It needs `cluster.region`. Empty means that the node is not listed.
+    public_url: String,
+    /// The node's latitude in degrees, from -90 (south) to 90, for its distance to clients.
+    latitude: Option<f64>,
+    /// The node's longitude in degrees, from -180 (west) to 180.
+    longitude: Option<f64>,
     /// Whether a new node waits for `stoa cluster add` instead of founding a cluster. It needs
     /// `cluster.certificates`.
     pub join: bool,
@@ -135,6 +148,7 @@ impl Settings {
             parse_address(&self.address).context("cluster.address")?;
         }
 
+        self.site()?;
         ensure!(self.voters != Some(0), "cluster.voters must be at least 1");
         let round_trip_ms_max = Timing::ROUND_TRIP_MAX.as_millis();
         ensure!(
@@ -142,6 +156,34 @@ impl Settings {
             "cluster.round_trip_ms must be at most {round_trip_ms_max}: make nodes that are further away learners"
         );
         Ok(())
+    }
+
+    /// Where the node is.
+    ///
+    /// # Errors
+    /// A key is malformed, or lacks another.
+    pub fn site(&self) -> anyhow::Result<Site> {
+        let Self { region, public_url, .. } = self;
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
+        ensure!(
+            region.len() <= REGION_BYTES_MAX && region.bytes().all(is_allowed),
+            "cluster.region must be up to {REGION_BYTES_MAX} letters, digits, dots, hyphens and underscores"
+        );
+        if !public_url.is_empty() {
+            ensure!(
+                is_http_url(public_url) && !public_url.contains(['@', '?', '#']),
+                "cluster.public_url must be a URL such as https://eu.example.org, without a password or query"
+            );
+            ensure!(!region.is_empty(), "cluster.public_url needs cluster.region");
+        }
+
+        let coordinates = Coordinates::new(self.latitude, self.longitude);
+        let unless_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        Ok(Site {
+            region: unless_empty(region),
+            public_url: unless_empty(public_url.trim_end_matches('/')),
+            coordinates: coordinates.map_err(|cause| anyhow!("cluster.{cause}"))?,
+        })
     }
 
     /// The id of a node that neither its disk nor a cluster gives one.
@@ -303,6 +345,11 @@ mod tests {
                 "remove cluster.cert",
             ),
             (json!({"address": "0.0.0.0:7890"}), "cluster.address: "),
+            (json!({"region": "eu central"}), "cluster.region must be"),
+            (json!({"region": "eu", "public_url": "eu.test"}), "cluster.public_url must be"),
+            (json!({"public_url": "https://eu.test"}), "needs cluster.region"),
+            (json!({"latitude": 50}), "cluster.longitude is missing"),
+            (json!({"latitude": 139.7, "longitude": 35.7}), "cluster.latitude must be"),
             (json!({"voters": 0}), "cluster.voters must be at least 1"),
             (json!({"round_trip_ms": 301}), "cluster.round_trip_ms must be at most 300"),
         ] {

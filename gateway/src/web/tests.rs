@@ -120,7 +120,7 @@ async fn paths_that_name_nothing_are_not_found() {
     let served = testing::serve(testing::config()).await;
     let paths = [
         "/nothing",
-        "/settings/regions",
+        "/settings/nothing",
         "/..%2fpackage.json",
         "/%2e%2e/build.mjs",
         "/.git",

@@ -6,7 +6,10 @@ mod rpc;
 use std::{
     env,
     hash::{BuildHasher as _, RandomState},
-    sync::{Arc, OnceLock, Weak},
+    sync::{
+        Arc, OnceLock, Weak,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -17,10 +20,12 @@ use proto::error::NodeError;
 use tokio::{sync::watch, time::timeout};
 
 use self::on_disk::OnDisk;
+pub use self::rpc::round_trips_between;
 use crate::{
     build_info::BuildInfo,
     model::{ProcessStatus, Supervisor},
     monitor::Monitor,
+    site::{Site, SiteReport},
 };
 
 const CONTROL_LOOP_WITHIN: Duration = Duration::from_secs(3);
@@ -36,25 +41,35 @@ pub struct Process {
     build: BuildInfo,
     on_disk: OnDisk,
     instance: String,
+    site: Site,
     drain_s: u64,
     probe: ReadinessProbe,
     mesh: Mesh,
     is_draining: watch::Sender<bool>,
+    is_leaving: AtomicBool,
     monitor: OnceLock<Weak<Monitor>>,
 }
 
 impl Process {
     /// Starts to answer other nodes, until the mesh closes.
     #[must_use]
-    pub fn start(build: BuildInfo, drain_s: u64, probe: ReadinessProbe, mesh: Mesh) -> Arc<Self> {
+    pub fn start(
+        build: BuildInfo,
+        site: Site,
+        drain_s: u64,
+        probe: ReadinessProbe,
+        mesh: Mesh,
+    ) -> Arc<Self> {
         let process = Arc::new(Self {
             on_disk: OnDisk::new(build.clone()),
             build,
             instance: format!("{:016x}", RandomState::new().hash_one(std::process::id())),
+            site,
             drain_s,
             probe,
             mesh,
             is_draining: watch::Sender::new(false),
+            is_leaving: AtomicBool::new(false),
             monitor: OnceLock::new(),
         });
         tokio::spawn(Arc::clone(&process).serve());
@@ -64,6 +79,11 @@ impl Process {
     /// Marks the process as draining. Unlike a second signal, a second call cuts nothing short.
     pub fn begin_drain(&self) {
         self.is_draining.send_replace(true);
+    }
+
+    /// Says whether the node is being removed, in which case no client is sent to it.
+    pub fn set_leaving(&self, is_leaving: bool) {
+        self.is_leaving.store(is_leaving, Ordering::Relaxed);
     }
 
     /// Returns when the process is to drain and exit.
@@ -89,6 +109,17 @@ impl Process {
     /// `None` while the node starts or ends.
     fn monitor(&self) -> Option<Arc<Monitor>> {
         self.monitor.get()?.upgrade()
+    }
+
+    pub(crate) const fn site(&self) -> &Site {
+        &self.site
+    }
+
+    async fn site_report(&self) -> SiteReport {
+        // The control loop is ready before HTTP is served, and the monitor lives with the routes.
+        let is_serving = self.monitor().is_some() && !self.is_leaving.load(Ordering::Relaxed);
+        let is_ready = is_serving && self.readiness().await == Some(Ok(()));
+        SiteReport { site: self.site.clone(), is_ready, round_trip: Some(Duration::ZERO) }
     }
 
     async fn vitals(&self) -> Option<Vitals> {
@@ -119,6 +150,8 @@ impl Process {
             not_ready: readiness.err(),
             draining: *self.is_draining.borrow(),
             drain_seconds: self.drain_s,
+            region: self.site.region.clone(),
+            public_url: self.site.public_url.clone(),
         }
     }
 

@@ -8,19 +8,21 @@ use cluster_health::{
     figures::{Series, Window},
     verdict::Vitals,
 };
-use futures_util::{StreamExt as _, stream};
-use mesh::{Channel, NodeStream};
+use futures_util::{StreamExt as _, future::join_all, stream};
+use mesh::{Channel, Mesh, NodeStream};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
 use super::Process;
-use crate::model::ProcessStatus;
+use crate::{model::ProcessStatus, site::SiteReport};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 /// For vitals and figures. The look-up of a session may take two seconds before, and the console
 /// gives up on a node after eight.
 const REPORT_WITHIN: Duration = Duration::from_secs(3);
+/// Clients wait this long for a frozen node. It leaves room for a round trip across the globe.
+const SITE_WITHIN: Duration = Duration::from_secs(1);
 /// Further requests wait in the mesh's queue, which counts what it drops.
 const REQUESTS_MAX: usize = 32;
 
@@ -31,6 +33,8 @@ enum Request {
     Restart { instance: String, by: String },
     Vitals,
     Figures { window: Window },
+    Site,
+    RoundTrips { nodes: Vec<u16> },
 }
 
 impl Process {
@@ -39,7 +43,7 @@ impl Process {
         if node == self.mesh.node() {
             return Some(self.status().await);
         }
-        self.ask(node, &Request::Status, ANSWER_WITHIN).await
+        ask(&self.mesh, node, &Request::Status, ANSWER_WITHIN).await
     }
 
     /// Has one instance of a node drain and exit. Returns whether the node confirmed.
@@ -49,7 +53,7 @@ impl Process {
             return true;
         }
         let request = Request::Restart { instance, by };
-        self.ask::<ProcessStatus>(node, &request, ANSWER_WITHIN).await.is_some()
+        ask::<ProcessStatus>(&self.mesh, node, &request, ANSWER_WITHIN).await.is_some()
     }
 
     /// The vitals of any node, if it answers. Older programs do not.
@@ -58,7 +62,7 @@ impl Process {
             // They include the free space of a disk, which may hang.
             return timeout(REPORT_WITHIN, self.vitals()).await.ok()?;
         }
-        self.ask(node, &Request::Vitals, REPORT_WITHIN).await
+        ask(&self.mesh, node, &Request::Vitals, REPORT_WITHIN).await
     }
 
     /// The figures of any node, likewise.
@@ -66,21 +70,23 @@ impl Process {
         if node == self.mesh.node() {
             return Some(self.monitor()?.series(window));
         }
-        self.ask(node, &Request::Figures { window }, REPORT_WITHIN).await
+        ask(&self.mesh, node, &Request::Figures { window }, REPORT_WITHIN).await
     }
 
-    async fn ask<Answer: DeserializeOwned>(
-        &self,
-        node: NodeId,
-        request: &Request,
-        within: Duration,
-    ) -> Option<Answer> {
-        let asked = async {
-            let mut stream = self.mesh.open_stream(node, Channel::Admin).await.ok()?;
-            stream.send(&serde_json::to_string(request).ok()?).await.ok()?;
-            serde_json::from_str(&stream.receive::<String>().await.ok()??).ok()
-        };
-        timeout(within, asked).await.ok()?
+    /// The site and readiness of any node, likewise.
+    pub(crate) async fn site_of(&self, node: NodeId) -> Option<SiteReport> {
+        if node == self.mesh.node() {
+            return timeout(SITE_WITHIN, self.site_report()).await.ok();
+        }
+
+        let report: SiteReport = ask(&self.mesh, node, &Request::Site, SITE_WITHIN).await?;
+        Some(SiteReport { round_trip: self.mesh.round_trip(node), ..report })
+    }
+
+    /// Asks each node for something first, because the estimate of an idle link may be old.
+    async fn round_trips_to(&self, nodes: &[u16]) -> Vec<Duration> {
+        join_all(nodes.iter().map(|node| self.site_of(NodeId(*node)))).await;
+        nodes.iter().filter_map(|node| self.mesh.round_trip(NodeId(*node))).collect()
     }
 
     pub(super) async fn serve(self: Arc<Self>) {
@@ -99,6 +105,10 @@ impl Process {
                     serde_json::to_string(&self.status().await)
                 }
                 Request::Vitals => serde_json::to_string(&self.vitals().await?),
+                Request::Site => serde_json::to_string(&self.site_report().await),
+                Request::RoundTrips { nodes } => {
+                    serde_json::to_string(&self.round_trips_to(nodes).await)
+                }
                 Request::Figures { window } => {
                     serde_json::to_string(&self.monitor()?.series(*window))
                 }
@@ -114,4 +124,28 @@ impl Process {
             self.restart(&instance, &by);
         }
     }
+}
+
+/// The round trips from another node to those of `to` that it has a link to, if it answers.
+pub async fn round_trips_between(
+    mesh: &Mesh,
+    from: NodeId,
+    to: &[NodeId],
+) -> Option<Vec<Duration>> {
+    let request = Request::RoundTrips { nodes: to.iter().map(|node| node.0).collect() };
+    ask(mesh, from, &request, REPORT_WITHIN).await
+}
+
+async fn ask<Answer: DeserializeOwned>(
+    mesh: &Mesh,
+    node: NodeId,
+    request: &Request,
+    within: Duration,
+) -> Option<Answer> {
+    let asked = async {
+        let mut stream = mesh.open_stream(node, Channel::Admin).await.ok()?;
+        stream.send(&serde_json::to_string(request).ok()?).await.ok()?;
+        serde_json::from_str(&stream.receive::<String>().await.ok()??).ok()
+    };
+    timeout(within, asked).await.ok()?
 }

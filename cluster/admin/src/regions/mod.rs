@@ -1,0 +1,158 @@
+//! `GET /v1/nearest` and LiveKit's `GET /settings/regions`: the ready nodes, nearest first.
+//!
+//! Both take no token. So they name only URLs that the operator has declared public, and all
+//! callers share one survey of the members.
+
+mod ranking;
+mod survey;
+#[cfg(test)]
+mod tests;
+
+use std::{hash::RandomState, sync::Arc};
+
+use axum::{
+    Json, Router,
+    extract::{Query, State, rejection::QueryRejection},
+    http::{HeaderMap, HeaderName, header},
+    response::IntoResponse,
+    routing::get,
+};
+use cluster_raft::ClusterHandle;
+use futures_util::future::join_all;
+use platform_http::Error;
+use proto::error::{ErrorCode, NodeError};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use self::{
+    ranking::{NearNode, Position},
+    survey::{Survey, SurveyCache},
+};
+use crate::{process::Process, site::Coordinates};
+
+/// The headers in which Cloudflare and CloudFront pass a client's latitude and longitude. They
+/// need no trust: a forged one only changes its sender's answer.
+const CDN_HEADERS: [(&str, &str); 2] = [
+    ("cf-iplatitude", "cf-iplongitude"),
+    ("cloudfront-viewer-latitude", "cloudfront-viewer-longitude"),
+];
+/// A CDN must not give one client's answer to another.
+const UNCACHED: [(HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
+
+#[derive(Clone)]
+struct Regions {
+    cluster: ClusterHandle,
+    process: Arc<Process>,
+    surveys: SurveyCache,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NearestQuery {
+    region: Option<String>,
+    latitude: Option<f64>,
+    longitude: Option<f64>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Nearest {
+    /// `coordinates`, `region` or `node`.
+    measured_from: &'static str,
+    nodes: Vec<NearNode>,
+}
+
+pub(crate) fn router(cluster: ClusterHandle, process: Arc<Process>) -> Router {
+    Router::new()
+        .route("/v1/nearest", get(nearest))
+        .route("/settings/regions", get(livekit_regions))
+        .with_state(Regions { cluster, process, surveys: SurveyCache::default() })
+}
+
+async fn nearest(
+    State(regions): State<Regions>,
+    query: Result<Query<NearestQuery>, QueryRejection>,
+    headers: HeaderMap,
+) -> Result<impl IntoResponse, Error> {
+    Ok((UNCACHED, Json(regions.nearest(query, &headers).await?)))
+}
+
+/// LiveKit's `RegionSettings`, in whose JSON a 64-bit number is a string.
+async fn livekit_regions(
+    State(regions): State<Regions>,
+    query: Result<Query<NearestQuery>, QueryRejection>,
+    headers: HeaderMap,
+) -> Result<impl IntoResponse, Error> {
+    let nearest = regions.nearest(query, &headers).await?;
+    let entries = nearest.nodes.iter().map(|node| {
+        let metres = u64::from(node.distance_km.unwrap_or(0)) * 1_000;
+        json!({ "region": node.region, "url": node.url, "distance": metres.to_string() })
+    });
+    Ok((UNCACHED, Json(json!({ "regions": entries.collect::<Vec<_>>() }))))
+}
+
+impl Regions {
+    async fn nearest(
+        &self,
+        query: Result<Query<NearestQuery>, QueryRejection>,
+        headers: &HeaderMap,
+    ) -> Result<Nearest, Error> {
+        let malformed = |cause: &str| {
+            Error::Refused(NodeError {
+                message: cause.into(),
+                ..ErrorCode::MalformedRequest.into()
+            })
+        };
+        let Query(query) = query.map_err(|error| malformed(&error.body_text()))?;
+        let survey = self.surveys.get(self.clone().ask_members()).await;
+        let survey = survey.map_err(|_| Error::Internal)?;
+
+        let stated = stated_position(&query, headers, &survey).map_err(malformed)?;
+        let own_region = self.process.site().region.as_deref();
+        let (measured_from, position) = match stated {
+            Position::Coordinates(_) => ("coordinates", stated),
+            Position::Region(_) => ("region", stated),
+            Position::Unknown => ("node", own_region.map_or(stated, Position::Region)),
+        };
+        let nodes = ranking::nearest_first(&survey, position, &RandomState::new());
+        Ok(Nearest { measured_from, nodes })
+    }
+
+    async fn ask_members(self) -> Survey {
+        let members = self.cluster.members();
+        let reports = join_all(members.iter().map(|node| self.process.site_of(*node))).await;
+        members.into_iter().zip(reports).collect()
+    }
+}
+
+/// Where the query says that the client is, or else a CDN.
+fn stated_position<'a>(
+    query: &'a NearestQuery,
+    headers: &HeaderMap,
+    survey: &Survey,
+) -> Result<Position<'a>, &'static str> {
+    let coordinates = Coordinates::new(query.latitude, query.longitude)?;
+    if let Some(name) = &query.region {
+        if coordinates.is_some() {
+            return Err("give region, or latitude and longitude, not both");
+        }
+        if ranking::in_region(survey, name).next().is_some() {
+            return Ok(Position::Region(name));
+        }
+        // Otherwise it may be the region of a member that is down, whose clients need an answer.
+        if survey.values().all(Option::is_some) {
+            return Err("region is the cluster.region of no node");
+        }
+    }
+
+    let coordinates = coordinates.or_else(|| cdn_coordinates(headers));
+    Ok(coordinates.map_or(Position::Unknown, Position::Coordinates))
+}
+
+/// Unusable values are no error, because the client cannot mend them.
+fn cdn_coordinates(headers: &HeaderMap) -> Option<Coordinates> {
+    let degrees = |name: &str| headers.get(name)?.to_str().ok()?.parse::<f64>().ok();
+    CDN_HEADERS.into_iter().find_map(|(latitude, longitude)| {
+        Coordinates::new(degrees(latitude), degrees(longitude)).ok()?
+    })
+}
