@@ -1,6 +1,8 @@
-// Which nodes vote: the limit on voters, standbys, nodes that never vote, and nodes that are far away.
+// Which nodes vote: the limit on voters, standbys, nodes that never vote, nodes that are far away, and regions.
 
 import { strict as assert } from "node:assert";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
@@ -9,7 +11,9 @@ import { stoa } from "../harness/cluster.mjs";
 import { JoiningCluster, loseDisk, meshAddress, rooms } from "../harness/join.mjs";
 import { Shaper } from "../harness/links/shaper.mjs";
 import { extended, scenario } from "../harness/scenario.mjs";
-import { until } from "../harness/wait.mjs";
+import { Signal } from "../harness/signal.mjs";
+import { joinToken } from "../harness/token.mjs";
+import { protocolTimer, until } from "../harness/wait.mjs";
 
 const ask = (node, method, path, body) => ok(node, method, path, { token: chatToken({ sub: "operator", im: undefined, nodeAdmin: true }), body });
 const command = (node, ...args) => stoa("cluster", ...args, "--url", node.http);
@@ -49,9 +53,54 @@ async function spreadOut(cluster, later) {
   return (roundTripMs) => Promise.all(relays.map((relay) => relay.change(`--delay ${roundTripMs / 2}`)));
 }
 
+/** Like `spreadOut`, with a round trip for each pair of node ids. A node dials from its mesh port. */
+async function spreadUnevenly(cluster, later, roundTripMs) {
+  const sockets = new Set();
+  const open = () => {
+    const socket = createSocket("udp4").bind(0, "127.0.0.1");
+    sockets.add(socket);
+    return socket;
+  };
+  const close = async () => {
+    for (const socket of sockets) socket.close();
+    sockets.clear();
+  };
+  later({ close });
+
+  for (const [to, node] of cluster.all.entries()) {
+    const front = open();
+    const backs = new Map();
+    front.on("message", (packet, { port }) => {
+      const from = cluster.all.findIndex(({ base }) => base + 10 === port);
+      const delayMs = roundTripMs([from + 1, to + 1]) / 2;
+      const pass = (socket, bytes, toPort) => protocolTimer(delayMs, () => sockets.has(socket) && socket.send(bytes, toPort, "127.0.0.1"));
+      if (!backs.has(port)) backs.set(port, open().on("message", (answer) => pass(front, answer, port)));
+      pass(backs.get(port), packet, node.base + 10);
+    });
+    await once(front, "listening");
+    node.env.STOA_CLUSTER__ADDRESS = `127.0.0.1:${front.address().port}`;
+  }
+}
+
+function place(node, region, latitude, longitude) {
+  const keys = { REGION: region, PUBLIC_URL: `https://${region}.test`, LATITUDE: latitude, LONGITUDE: longitude };
+  for (const [key, value] of Object.entries(keys)) node.env[`STOA_CLUSTER__${key}`] = `${value}`;
+}
+
+function listsNearest(node, query, regions, headers = {}) {
+  return until(`the regions ${regions}`, async () => {
+    const { nodes } = await (await fetch(`${node.http}/v1/nearest?${query}`, { headers })).json();
+    assert.deepEqual(nodes.map(({ url }) => url), regions.map((region) => `https://${region}.test`));
+    return true;
+  });
+}
+
 scenario("a node beyond the limit stands by until a voter is removed, and a learner gets neither a vote nor the CA's key", {}, async ({ room, later }) => {
   const cluster = await plan(later, 4, { STOA_CLUSTER__VOTERS: "2" });
   const [first, learner, voter, standby] = cluster.all;
+  place(first, "frankfurt", 50.1, 8.7);
+  place(learner, "tokyo", 35.7, 139.7);
+  place(standby, "oregon", 46, -119.7);
   await first.spawn();
   await admit(learner, first, { STOA_CLUSTER__LEARNER: "true" });
   await admit(voter, learner);
@@ -61,17 +110,54 @@ scenario("a node beyond the limit stands by until a voter is removed, and a lear
   await until("a standby", () => logged(cluster, "the node stands by"));
   await hasRoles(first, [1, 3], [2, 4]);
   assert.deepEqual(cluster.all.map(({ data }) => existsSync(join(data, "data/cluster/identity/ca.key"))), [true, false, true, true]);
+  assert.match(await command(first, "status"), /1 +voter +\w+ +frankfurt .*2 +learner \(never votes\) +follows +tokyo .*4 +standby +follows +oregon /s);
+
+  await listsNearest(learner, "", ["tokyo", "oregon", "frankfurt"]);
+  await listsNearest(voter, "region=oregon", ["oregon", "tokyo", "frankfurt"]);
+  await listsNearest(first, "", ["oregon", "frankfurt", "tokyo"], { "cf-iplatitude": "40.7", "cf-iplongitude": "-74" });
+  const { regions } = await (await fetch(`${first.http}/settings/regions`)).json();
+  assert.deepEqual(regions[0], { region: "frankfurt", url: "https://frankfurt.test", distance: "0" });
+  for (const field of ["region", "latitude", "city"]) {
+    const refusal = await fetch(`${first.http}/v1/nearest?${field}=atlantis`);
+    assert.equal(refusal.status, 400);
+    assert.match(await refusal.text(), new RegExp(field));
+  }
 
   await command(first, "remove", "--node", "3");
   await hasRoles(first, [1, 4], [2]);
   await assert.rejects(command(first, "add", "--node", "2", "--address", meshAddress(learner)), /node 2 has joined with cluster.learner/);
 
-  await learner.killAndStartAgain();
+  await learner.end();
+  await listsNearest(first, "region=tokyo", ["oregon", "frankfurt"]);
+  await learner.spawn();
   assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
+
+  const signal = await Signal.open(learner, await joinToken(room, "ada"));
+  assert.equal((await signal.told("join")).value.serverInfo.region, "tokyo");
+  signal.socket.close();
 
   await standby.end();
   standby.env.STOA_CLUSTER__LEARNER = "true";
   assert.match((await standby.failsToStart()).printed, /cluster.learner is for a new node/);
+});
+
+extended("a free vote passes over a standby that is far from another voter, and one that is frozen", {}, async ({ later }) => {
+  const cluster = await plan(later, 6, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__ROUND_TRIP_MS: "100" });
+  const [first, ...others] = cluster.all;
+  // Seen from the leader, node 6 is the worst choice.
+  await spreadUnevenly(cluster, later, (pair) => {
+    if (pair.includes(2) && pair.includes(4)) return 400;
+    return pair.includes(6) ? 50 : 0;
+  });
+  await first.spawn();
+  for (const node of others.slice(0, 2)) await admit(node, first);
+  await hasRoles(first, [1, 2, 3]);
+  for (const node of others.slice(2)) await admit(node, first);
+  await until("three standbys", () => logged(cluster, "the node stands by") >= 3);
+
+  cluster.all[4].child.kill("SIGSTOP");
+  await command(first, "add", "--node", "3", "--address", cluster.all[2].env.STOA_CLUSTER__ADDRESS, "--learner");
+  await hasRoles(first, [1, 2, 6], [3, 4, 5]);
 });
 
 extended("of seven nodes that join at once, five vote", {}, async ({ later }) => {

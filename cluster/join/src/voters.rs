@@ -1,13 +1,21 @@
 //! The limit on voters: which learner gets a vote, and which stands by for one.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
 use state_machine::joins::{self, Command, Joins};
-use tokio::sync::{Mutex, MutexGuard};
+use tokio::{
+    sync::{Mutex, MutexGuard},
+    task::JoinSet,
+    time::sleep,
+};
+
+/// A standby that needs longer for an entry lags. Its promotion would wait for it, and keep the
+/// vote from the others meanwhile.
+const REPLICATED_WITHIN: Duration = Duration::from_secs(1);
 
 /// Gives out votes while this node leads.
 pub(crate) struct Voters {
@@ -62,16 +70,20 @@ impl Voters {
         Ok(Role::Voter)
     }
 
-    /// Gives a free vote to the nearest standby, and forgets standbys that vote or have left.
+    /// Gives a free vote to the standby that is nearest to the voters and keeps up with the log.
+    /// Forgets standbys that vote or have left.
     pub(crate) async fn refill(&self) -> anyhow::Result<()> {
-        if self.next_refill().await?.is_none() {
-            return Ok(());
-        }
+        let from_leader = |node| self.cluster.round_trip_if_near(node);
+        let candidates = match self.next_refill(from_leader).await? {
+            Some(Refill::Promote(_)) => self.candidates().await?,
+            Some(Refill::Forget(_)) => BTreeMap::new(),
+            None => return Ok(()),
+        };
 
         let _turn = self.turn().await;
         // A new leader's rows may be stale.
         self.log.linearizable().await?;
-        match self.next_refill().await? {
+        match self.next_refill(|node| candidates.get(&node).copied()).await? {
             Some(Refill::Forget(node)) => {
                 self.log.submit::<Joins>(&Command::StandDown(node)).await?;
             }
@@ -84,12 +96,42 @@ impl Voters {
         Ok(())
     }
 
-    async fn next_refill(&self) -> anyhow::Result<Option<Refill>> {
+    /// The standbys that are fit to vote, each with its longest round trip to a voter.
+    async fn candidates(&self) -> anyhow::Result<BTreeMap<NodeId, Duration>> {
+        let cluster = &self.cluster;
+        let status = cluster.status();
+        sleep(REPLICATED_WITHIN).await;
+
+        // A voter that is dead, or too far even from the leader, must not rule out every standby.
+        let is_near =
+            |node: &NodeId| *node == status.node || cluster.round_trip_if_near(*node).is_some();
+        let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
+        let voters: Vec<NodeId> = voters.map(|(node, _)| *node).filter(is_near).collect();
+
+        let mut standbys = self.log.read(joins::standbys).await?;
+        standbys.retain(|node| is_near(node) && cluster.last_replicated(*node) >= status.last);
+
+        let mut measurements = JoinSet::new();
+        for node in standbys {
+            let mesh = cluster.mesh();
+            let voters = voters.clone();
+            measurements.spawn(async move {
+                let round_trips = cluster_admin::round_trips_between(&mesh, node, &voters).await?;
+                Some((node, round_trips.into_iter().max()?))
+            });
+        }
+        let measured = measurements.join_all().await.into_iter().flatten();
+        Ok(measured.filter(|(_, longest)| cluster.is_near(*longest)).collect())
+    }
+
+    async fn next_refill(
+        &self,
+        round_trip: impl Fn(NodeId) -> Option<Duration>,
+    ) -> anyhow::Result<Option<Refill>> {
         let standbys = self.log.read(joins::standbys).await?;
         if standbys.is_empty() {
             return Ok(None);
         }
-        let round_trip = |node| self.cluster.round_trip_if_near(node);
         Ok(refill(&self.cluster.status().nodes, &standbys, self.voters_max, round_trip))
     }
 
@@ -114,7 +156,7 @@ enum Refill {
     Promote(NodeId),
 }
 
-/// `round_trip` is `None` for a node that has no link or is too far away to vote.
+/// `round_trip` is `None` for a node that is not fit to vote.
 fn refill(
     nodes: &Nodes,
     standbys: &[NodeId],

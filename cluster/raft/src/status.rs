@@ -89,7 +89,22 @@ impl ClusterHandle {
     #[must_use]
     pub fn round_trip_if_near(&self, node: NodeId) -> Option<Duration> {
         let round_trip = self.shared.mesh.round_trip(node)?;
-        self.shared.administrator.distances.is_near(round_trip).then_some(round_trip)
+        self.is_near(round_trip).then_some(round_trip)
+    }
+
+    /// Whether this node's timing suits voters that are so far apart.
+    #[must_use]
+    pub fn is_near(&self, round_trip: Duration) -> bool {
+        self.shared.administrator.distances.is_near(round_trip)
+    }
+
+    /// The last entry that a node has confirmed to this one, if this one leads.
+    #[must_use]
+    pub fn last_replicated(&self, node: NodeId) -> Option<u64> {
+        let metrics = self.shared.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let matched = metrics.replication.as_ref()?.get(&u64::from(node.0))?;
+        matched.as_ref().map(|matched| matched.index)
     }
 
     /// The voters and learners, as far as this node knows.
