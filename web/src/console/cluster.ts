@@ -31,6 +31,10 @@ export interface Member {
   address: string;
   http: string;
   role: string;
+  /** It is a learner that gets a vote when one is free. */
+  standby?: boolean;
+  neverVotes?: boolean;
+  region?: string | null;
   leads: boolean;
   /** The node that answers has a link to it, or is it. */
   linked: boolean;
@@ -53,6 +57,14 @@ export interface ClusterState {
   term: number;
   nodes: NodeState[];
   collections: CollectionCounts[];
+}
+
+/** The word for a member's part in the cluster. */
+export function roleOf(member: Member): "leader" | "voter" | "standby" | "neverVotes" | "learner" {
+  if (member.leads) return "leader";
+  if (member.role === "voter") return "voter";
+  if (member.standby) return "standby";
+  return member.neverVotes ? "neverVotes" : "learner";
 }
 
 /** Puts together what those said who answered. The one in the highest term knows best who leads. */

@@ -5,7 +5,7 @@ import { useRef } from "preact/hooks";
 import type { Api } from "../core/api";
 import { bytes } from "../core/size";
 import { t } from "../words/console-nodes";
-import { type ClusterState, clusterState, type CollectionCounts, type NodeState, type Status } from "./cluster";
+import { type ClusterState, clusterState, type CollectionCounts, type NodeState, roleOf, type Status } from "./cluster";
 import { FigureCharts, type Measure } from "./figures/charts";
 import { baseOf } from "./health/model";
 import { Mark } from "./kit/controls";
@@ -28,7 +28,7 @@ export function NodesTab(props: TabProps): JSX.Element {
   return (
     <section aria-label={t("section")}>
       {nodes.some((one) => one.state === "linked") && <p class="alarm">{t("notFromHereAdvice")}</p>}
-      <Table label={t("nodes")} columns={nodeColumns()} rows={state?.nodes} rowKey={({ node }) => String(node)} empty={t("noNodes")} />
+      <Table label={t("nodes")} columns={nodeColumns(nodes)} rows={state?.nodes} rowKey={({ node }) => String(node)} empty={t("noNodes")} />
       <FigureCharts {...props} measures={measures()} />
       {state !== undefined && state.collections.length > 0 && (
         <Table label={t("stored")} columns={storedColumns()} rows={state.collections} rowKey={({ collection }) => collection} empty="" />
@@ -54,15 +54,17 @@ async function look(api: Api, links: Links): Promise<ClusterState | undefined> {
   return clusterState([first, ...answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []))]);
 }
 
-function nodeColumns(): Column<NodeState>[] {
-  const role = (node: NodeState) => t(node.leads ? "leader" : node.role === "voter" ? "voter" : "learner");
+function nodeColumns(nodes: NodeState[]): Column<NodeState>[] {
+  const role = (node: NodeState) => t(roleOf(node));
   const state = (node: NodeState) => t(node.state === "up" ? "up" : node.state === "linked" ? "notFromHere" : "notReachable");
   const looks = { up: "good", linked: "neutral", gone: "bad" } as const;
+  const region: Column<NodeState> = { title: t("region"), value: (node) => node.region ?? undefined };
 
   return [
     { title: t("node"), value: ({ node }) => node, cell: ({ node }) => <span class="node-name" style={{ "--hue": String(hueOf(node)) }}>{node}</span> },
     { title: t("role"), hint: t("roleHint"), value: role, cell: (node) => <Mark look={node.leads ? "good" : "neutral"}>{role(node)}</Mark> },
     { title: t("state"), value: state, cell: (node) => <Mark look={looks[node.state]}>{state(node)}</Mark> },
+    ...(nodes.some((node) => node.region) ? [region] : []),
     { title: t("lastChange"), hint: t("lastChangeHint"), value: ({ applied }) => applied },
     { title: t("changesBehind"), hint: t("changesBehindHint"), value: ({ lag }) => lag },
     { ...shownColumn(t("logSize"), (node: NodeState) => node.logBytes, bytes), hint: t("logSizeHint") },

@@ -3,7 +3,7 @@
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
 import { refusal } from "../core/api";
-import { clusterState, type Status } from "../console/cluster";
+import { clusterState, roleOf, type Status } from "../console/cluster";
 import { type Figures, latest, pointsOf, withLastKnown } from "../console/figures/model";
 import { wordsOf } from "../console/health/model";
 import { short } from "../console/kit/format";
@@ -103,4 +103,10 @@ test("a finding of a newer node keeps the server's words", () => {
   const finding = { severity: "warning", text: "The roof leaks.", action: "Mend it.", node: 1_000 } as const;
   assert.deepEqual(wordsOf({ ...finding, kind: "roof" }), ["The roof leaks.", "Mend it."]);
   assert.equal(wordsOf({ ...finding, kind: "unreachable" })[0], "Node 1000 cannot be reached.");
+});
+
+test("standbys and learners that never vote are told from other learners", () => {
+  const learner = { node: 4, address: "", http: "", role: "learner", leads: false, linked: true };
+  const roles = [{}, { standby: true }, { neverVotes: true }, { role: "voter" }].map((fields) => roleOf({ ...learner, ...fields }));
+  assert.deepEqual(roles, ["learner", "standby", "neverVotes", "voter"]);
 });
