@@ -7,10 +7,10 @@
 //! Codemap: [`http`] tokens, join requests, WHIP bodies, descriptions; [`signalling`] frames and
 //! whole sessions; [`agents`] frames of workers; [`im`] chat frames; [`passwords`] imported hashes;
 //! [`packets`] STUN, framing, payload descriptors; [`forwarding`] the forwarding core; [`rtp`] RTP,
-//! RTCP and repairs, [`srtp`] changes of keys; [`live`] RTMP and FLV; [`rtsp`] cameras; [`srt`]
-//! SRT; [`live_rtp`] packets into frames; [`media`] HLS requests, signed URLs, codec
-//! configurations, recordings; [`state`] commands, log segments, backups; [`turn`] TURN; [`relay`]
-//! links between nodes; [`join`] joining a cluster; [`push_targets`] their registration;
+//! RTCP and repairs, [`srtp`] changes of keys; [`live`] RTMP and FLV; [`edges`] edges; [`rtsp`]
+//! cameras; [`srt`] SRT; [`live_rtp`] packets into frames; [`media`] HLS requests, signed URLs,
+//! codec configurations, recordings; [`state`] commands, log segments, backups; [`turn`] TURN;
+//! [`relay`] links between nodes; [`join`] joining a cluster; [`push_targets`] their registration;
 //! [`callbacks`] back ends' answers, captions; [`files`] tus and links; [`uploads`] their content;
 //! [`sms`] numbers and templates; [`carriers`] SMPP, CMPP and receipts; [`mp4`] boxes;
 //! [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS; [`export_names`] patterns of file
@@ -22,6 +22,7 @@ pub mod agents;
 pub mod callbacks;
 pub mod carriers;
 pub mod dash;
+pub mod edges;
 pub mod export_names;
 pub mod files;
 pub mod forwarding;
@@ -88,6 +89,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "payload_descriptor", run: packets::payload_descriptor },
     Target { name: "data_track_packet", run: packets::data_track_packet },
     Target { name: "packet_trailer", run: packets::packet_trailer },
+    Target { name: "edge_messages", run: edges::messages },
     Target { name: "rtp_rewriting", run: forwarding::rewriting },
     Target { name: "rtp_header", run: rtp::header },
     Target { name: "dependency_descriptor", run: rtp::dependency_descriptor },

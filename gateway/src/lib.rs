@@ -33,10 +33,12 @@
 //! request headers; `http2` HTTP/2 connections; `sendfile` the fast path for files; `server` routes
 //! and middleware; `api` shared handler state; [`livekit`] LiveKit signalling and the server API;
 //! `viewer_tokens` tokens of the viewers of streams; `request_id` failed requests in the log;
-//! `request_span` traces; `rest`, `whip` and `web` the other interfaces.
+//! `request_span` traces; `rest`, `whip` and `web` the other interfaces; `edge` the server of an
+//! edge.
 
 mod api;
 pub mod config;
+mod edge;
 mod forward;
 mod http2;
 mod listen;
@@ -59,5 +61,6 @@ mod whip;
 
 pub use api::GatewayState;
 pub use config::{Config, IceServer};
+pub use edge::{EdgeGateway, EdgeHealth};
 pub use server::Gateway;
 pub use web::{Brand, BrandConfig, BrandError, embed_page};

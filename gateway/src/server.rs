@@ -31,8 +31,10 @@ use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, GatewayState, listen, livekit, request_id::assign_request_id, rest, route_aliases, web,
-    whip,
+    Config, GatewayState, listen, livekit,
+    request_id::assign_request_id,
+    rest, route_aliases, web,
+    whip::{self, host::StreamHost},
 };
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
@@ -105,16 +107,7 @@ impl Gateway {
         self.router_with(Router::new())
     }
 
-    /// A router's own layers run after it has matched the path, so paths are normalised in front of
-    /// an outer one.
     fn router_with(&self, extra: Router) -> Router {
-        let Limits { body_bytes_max, request_after_max, .. } = self.shared.config.limits;
-        let uploads: Arc<[UploadPath]> = self.services.uploads.as_slice().into();
-        let time_limit = (request_after_max, Arc::clone(&uploads));
-        let prefix = path_prefix::Settings {
-            configured: Arc::clone(&self.shared.config.path_prefix),
-            behind_proxy: self.shared.config.behind_proxy,
-        };
         let chat = self.shared.chat.get().cloned();
         let workers = self.agents.clone();
         let workers = workers.map(|agents| livekit::agents::router(self.shared.clone(), agents));
@@ -139,20 +132,7 @@ impl Gateway {
             Some(operators) => operators.guard(routes),
             None => routes,
         };
-        Router::new()
-            .fallback_service(crate::request_span::layer(routes))
-            .layer(DefaultBodyLimit::max(body_bytes_max))
-            .layer(middleware::from_fn_with_state(time_limit, enforce_timeout))
-            .layer(middleware::map_request(resolve_alias))
-            .layer(middleware::from_fn(assign_request_id))
-            .layer(middleware::map_request(normalise_path))
-            .layer(cors())
-            .layer(middleware::from_fn_with_state(
-                self.shared.clone(),
-                whip::ice_servers::on_options,
-            ))
-            .layer(middleware::from_fn_with_state(uploads, complete))
-            .layer(middleware::from_fn_with_state(prefix, path_prefix::serve))
+        with_layers(routes, Arc::new(self.shared.clone()), &self.services.uploads)
     }
 
     /// Serves every route and those of `extra` until `shutdown` is ready.
@@ -189,6 +169,35 @@ impl Gateway {
     pub fn draining(&self) -> bool {
         self.shared.draining()
     }
+}
+
+/// Puts routes behind the middleware of all requests. A router's own layers run after it has
+/// matched the path, so paths are normalised in front of an outer one.
+pub(crate) fn with_layers(
+    routes: Router,
+    host: Arc<dyn StreamHost>,
+    uploads: &[UploadPath],
+) -> Router {
+    let config = host.config();
+    let Limits { body_bytes_max, request_after_max, .. } = config.limits;
+    let uploads: Arc<[UploadPath]> = uploads.into();
+    let time_limit = (request_after_max, Arc::clone(&uploads));
+    let prefix = path_prefix::Settings {
+        configured: Arc::clone(&config.path_prefix),
+        behind_proxy: config.behind_proxy,
+    };
+
+    Router::new()
+        .fallback_service(crate::request_span::layer(routes))
+        .layer(DefaultBodyLimit::max(body_bytes_max))
+        .layer(middleware::from_fn_with_state(time_limit, enforce_timeout))
+        .layer(middleware::map_request(resolve_alias))
+        .layer(middleware::from_fn(assign_request_id))
+        .layer(middleware::map_request(normalise_path))
+        .layer(cors())
+        .layer(middleware::from_fn_with_state(host, whip::ice_servers::on_options))
+        .layer(middleware::from_fn_with_state(uploads, complete))
+        .layer(middleware::from_fn_with_state(prefix, path_prefix::serve))
 }
 
 /// Boxed so that the HTTP server is compiled here, and not in each caller of [`Gateway::serve`].
@@ -263,7 +272,7 @@ async fn guard_metrics(
 
 /// `behind_proxy` does not decide this, because Prometheus scrapes such a node on the same port.
 /// The headers need no trust: one that is forged only makes its request need a token.
-fn is_direct(request: &Request) -> bool {
+pub(crate) fn is_direct(request: &Request) -> bool {
     let is_from_proxy = |name: &HeaderName| {
         name.as_str().starts_with("x-forwarded-") || PROXY_HEADERS.contains(&name.as_str())
     };
@@ -316,6 +325,28 @@ async fn enforce_timeout(
         Err(_) => {
             metrics::counter!("stoa_gateway_requests_slow_total").increment(1);
             Error::Overloaded.into_response()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+    use tower::ServiceExt as _;
+
+    use super::{Arc, Duration, Request, Router, UploadPath, enforce_timeout, middleware, timeout};
+
+    #[tokio::test(start_paused = true)]
+    async fn a_backup_outlasts_the_timeout_of_other_requests() {
+        let time_limit = (Duration::from_secs(30), Arc::<[UploadPath]>::default());
+        let routes = Router::new()
+            .fallback(std::future::pending::<()>)
+            .layer(middleware::from_fn_with_state(time_limit, enforce_timeout));
+
+        for (path, is_cut_off) in [("/v1/backup", false), ("/v1/nodes", true)] {
+            let request = Request::get(path).body(Body::empty()).unwrap();
+            let answer = timeout(Duration::from_hours(1), routes.clone().oneshot(request)).await;
+            assert_eq!(answer.is_ok(), is_cut_off, "{path}");
         }
     }
 }

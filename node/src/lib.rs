@@ -9,7 +9,8 @@
 //! line; `turn` the setup of TURN; `clock`; `invite` links into a call; `systemd` its
 //! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
 //! those that it advertises, and `public_address` the one found by STUN; `preflight` the checks
-//! before a start; `operator` the command that adds one.
+//! before a start; `operator` the command that adds one; `edge` the process of an edge;
+//! `signals` those that stop the program.
 
 mod addresses;
 mod chat_services;
@@ -17,6 +18,7 @@ mod cli;
 mod clock;
 mod config;
 mod defects;
+mod edge;
 mod files;
 mod invite;
 mod library;
@@ -28,6 +30,7 @@ mod operator;
 mod preflight;
 mod public_address;
 mod reload;
+mod signals;
 mod systemd;
 mod telemetry;
 mod tls;
@@ -76,6 +79,8 @@ enum Command {
         #[arg(long, value_name = "INDEX:CHECKSUM")]
         skip_command: Vec<cluster_raft::CommandName>,
     },
+    /// Run an edge, which serves the live streams of a cluster and stores nothing.
+    Edge(config::EdgeFlags),
     /// Check a configuration without starting a node.
     Check {
         /// Configuration file [default: /etc/stoa/stoa.toml, unless the environment has a key].
@@ -159,6 +164,7 @@ fn run(command: Command) -> anyhow::Result<()> {
             }
             cluster_admin::say("the configuration is valid")
         }
+        Command::Edge(flags) => run_edge(flags),
         Command::Invite(args) => invite::print(&args),
         Command::Token(args) => token::print(&args),
         Command::Operator(operator) => runtime()?.block_on(operator.run()),
@@ -167,6 +173,23 @@ fn run(command: Command) -> anyhow::Result<()> {
         Command::Restore(restore) => runtime()?.block_on(restore.run()),
         Command::Cluster(cluster) => runtime()?.block_on(cluster.run()),
     }
+}
+
+fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
+    let is_check = flags.check;
+    let config = Config::for_edge(flags).context(InvalidConfig)?;
+    tls::settings(&config).and_then(|tls| tls.check_files()).context(InvalidConfig)?;
+    if is_check {
+        preflight::check_network(&config).context(InvalidConfig)?;
+        return cluster_admin::say("the configuration is valid");
+    }
+
+    telemetry::start(&config.log)?;
+    let config = Config { public_ip: public_address::discover(&config)?, ..config };
+    preflight::check_network(&config)?;
+    use_small_pages();
+    raise_file_limit();
+    runtime()?.block_on(edge::serve(config))
 }
 
 /// The umask covers new files only, and these folders may hold older ones.

@@ -11,7 +11,7 @@ use platform_log::LogClient;
 use proto::{id::ShardId, unit::Bitrate};
 use rooms_control::{NodeGauges, RelayChannels};
 use rooms_webhooks::Webhooks;
-use sfu_shard::api::ShardConfig;
+use sfu_shard::api::{Command, ShardConfig};
 use storage_store::Store;
 use tokio::{
     sync::{mpsc, watch},
@@ -125,7 +125,10 @@ fn member_url(cluster: ClusterHandle) -> Box<dyn Fn() -> String + Send + Sync> {
     })
 }
 
-fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_shard::Shards> {
+pub(crate) fn start_shards(
+    config: &Config,
+    addresses: &[IpAddr],
+) -> anyhow::Result<sfu_shard::Shards> {
     let shards = config.shards();
     let tcp = (!config.rtc.tcp_disabled).then(|| config.ice_tcp());
     let at = |port: u16| addresses.iter().map(|ip| SocketAddr::new(*ip, port)).collect::<Vec<_>>();
@@ -141,4 +144,18 @@ fn start_shards(config: &Config, addresses: &[IpAddr]) -> anyhow::Result<sfu_sha
         timeouts: config.rtc.timeouts(),
     });
     Ok(sfu_shard::start(configs.collect(), tcp)?)
+}
+
+/// Stops the media threads; they close their peers first.
+pub(crate) async fn stop_shards(
+    shards: &[sfu_shard::ShardHandle],
+    threads: sfu_shard::Threads,
+) -> anyhow::Result<()> {
+    for shard in shards {
+        if shard.send(Command::Stop).is_err() {
+            tracing::warn!(shard = shard.shard.0, "media thread did not accept the stop command");
+        }
+    }
+    tokio::task::spawn_blocking(move || threads.join()).await?;
+    Ok(())
 }

@@ -26,11 +26,16 @@ struct Listener {
 /// Refuses what would stop the node's start, or leave it unreachable. `media` are the addresses
 /// that it advertises.
 pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
-    check_binds(config)?;
-    check_advertised(config)?;
-    check_ports(&listeners(config))?;
+    check_network(config)?;
     check_files(config)?;
     cluster_join::check(&crate::log::local(config, media))
+}
+
+/// The checks of addresses and ports, which are all that an edge needs.
+pub(crate) fn check_network(config: &Config) -> anyhow::Result<()> {
+    check_binds(config)?;
+    check_advertised(config)?;
+    check_ports(&listeners(config))
 }
 
 fn check_binds(config: &Config) -> anyhow::Result<()> {

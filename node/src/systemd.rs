@@ -31,7 +31,7 @@ pub(crate) fn ready(process: Arc<Process>, shards: Vec<ShardHandle>) {
     if std::env::var_os("NOTIFY_SOCKET").is_none() {
         return;
     }
-    notify(&[Ready, Status("listening")]);
+    listening();
     let every = sd_notify::watchdog_enabled().map_or(NOTIFY_EVERY, |max| NOTIFY_EVERY.min(max / 4));
     tokio::spawn(async move {
         loop {
@@ -47,6 +47,11 @@ pub(crate) fn ready(process: Arc<Process>, shards: Vec<ShardHandle>) {
             }
         }
     });
+}
+
+/// Reports that the listeners are open.
+pub(crate) fn listening() {
+    notify(&[Ready, Status("listening")]);
 }
 
 /// Reports the start of a drain, which may outlast the unit's stop timeout.

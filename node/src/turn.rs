@@ -3,8 +3,7 @@
 use std::{net::IpAddr, sync::Arc};
 
 use gateway::{IceServer, config::TurnIssuer};
-use platform_http::handoff::Transport;
-use platform_log::LogClient;
+use platform_http::{Clock, handoff::Transport};
 use platform_tls::Tls;
 use proto::time::LogTime;
 use sfu_shard::TcpHandoff;
@@ -22,7 +21,7 @@ pub(crate) async fn start(
     announced: &[IpAddr],
     remote_routes: watch::Receiver<Vec<Route>>,
     ice_tcp: TcpHandoff,
-    log: &LogClient,
+    clock: Clock,
     tls: &Tls,
     gateway: &mut gateway::Config,
 ) -> anyhow::Result<Option<Turn>> {
@@ -34,12 +33,19 @@ pub(crate) async fn start(
         return Ok(None);
     }
     let bound: Vec<_> = (0..config.shards()).map(|shard| config.udp(shard)).collect();
-    let (log, tls, http) = (log.clone(), tls.clone(), gateway.handoff.clone());
+    let tls = tls.clone();
+    let http = gateway.handoff.clone();
+    // An edge has no API keys, and its credentials are for itself alone.
+    let secret = if config.keys.is_empty() {
+        rand::random::<[u8; 32]>().to_vec()
+    } else {
+        config.shared_secret().into_bytes()
+    };
     let host = Host {
         bind: config.media_bind(),
         announced: announced.to_vec(),
-        secret: config.shared_secret().into_bytes(),
-        clock: Box::new(move || log.now()),
+        secret,
+        clock: Box::new(move || clock.now()),
         local_routes: sfu_turn::local_routes(announced, &bound),
         remote_routes,
         ice_tcp: Box::new(move |stream, frame| ice_tcp.send(stream, frame)),

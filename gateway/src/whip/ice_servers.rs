@@ -1,5 +1,7 @@
 //! STUN and TURN servers in `Link` headers (RFC 9725 section 4.6).
 
+use std::sync::Arc;
+
 use axum::{
     extract::{Request, State},
     http::{HeaderMap, Method, header},
@@ -12,36 +14,36 @@ use proto::id::StreamName;
 use rooms_signal::streams::StreamClient;
 use tokio::time::Instant;
 
-use super::{MediaDirection, entitled, value};
-use crate::{GatewayState, config::IceServer};
+use super::{MediaDirection, entitled, host::StreamHost, value};
+use crate::config::IceServer;
 
 /// The configured servers, and the embedded one with a participant's credentials.
 pub(super) fn headers(
-    shared: &GatewayState,
+    host: &dyn StreamHost,
     room: &str,
     identity: &str,
 ) -> Result<HeaderMap, Error> {
-    let config = &shared.config;
-    let turn = config.turn.as_ref().map(|turn| turn.issue(room, identity, shared.clock.now()));
+    let config = host.config();
+    let turn = config.turn.as_ref().map(|turn| turn.issue(room, identity, host.now()));
     let links = config.ice_servers.iter().chain(&turn).flat_map(links);
     links.map(|link| Ok((header::LINK, value(&link)?))).collect()
 }
 
 /// The same for a client of a live stream, which has no identity.
-pub(super) fn anonymous_headers(shared: &GatewayState) -> Result<HeaderMap, Error> {
-    headers(shared, "", &rand::random::<u64>().to_string())
+pub(super) fn anonymous_headers(host: &dyn StreamHost) -> Result<HeaderMap, Error> {
+    headers(host, "", &rand::random::<u64>().to_string())
 }
 
 /// Adds the servers to an authorised `OPTIONS`, so that a client has them before its offer. This is
 /// middleware because the CORS layer answers every `OPTIONS` itself.
 pub(crate) async fn on_options(
-    State(shared): State<GatewayState>,
+    State(host): State<Arc<dyn StreamHost>>,
     request: Request,
     next: Next,
 ) -> Response {
     let is_asked = request.method() == Method::OPTIONS
         && !request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
-    let links = is_asked.then(|| authorised_headers(&shared, &request)).flatten();
+    let links = is_asked.then(|| authorised_headers(&*host, &request)).flatten();
     let mut response = next.run(request).await;
     if let Some(links) = links {
         response.headers_mut().extend(links);
@@ -50,7 +52,7 @@ pub(crate) async fn on_options(
     response
 }
 
-fn authorised_headers(shared: &GatewayState, request: &Request) -> Option<HeaderMap> {
+fn authorised_headers(host: &dyn StreamHost, request: &Request) -> Option<HeaderMap> {
     let (endpoint, name) = request.uri().path().trim_matches('/').rsplit_once('/')?;
     let name = percent_decode_str(name).decode_utf8().ok()?;
     let in_room = match endpoint {
@@ -60,8 +62,9 @@ fn authorised_headers(shared: &GatewayState, request: &Request) -> Option<Header
         _ => return None,
     };
     let (address, query) = (client_address::address(request.extensions()), request.uri().query());
-    shared.limiter.join(Instant::now(), address).ok()?;
+    host.limiter().join(Instant::now(), address).ok()?;
     if let Some(direction) = in_room {
+        let shared = host.with_rooms()?;
         let credentials = shared.authenticator.credentials(request.headers(), query);
         let caller = shared.verify_token_or_key(&credentials).ok()?;
         let (room, identity) = entitled(&caller, direction, &name).ok()?;
@@ -69,8 +72,8 @@ fn authorised_headers(shared: &GatewayState, request: &Request) -> Option<Header
     }
     let referer = request.headers().get(header::REFERER).map(|value| value.to_str().unwrap_or(""));
     let client = StreamClient { query: query.unwrap_or_default(), referer, address };
-    let origin = shared.config.live.origin.as_ref()?;
-    origin.admits(&StreamName::from(&*name), &client).then(|| anonymous_headers(shared).ok())?
+    let playback = host.playback()?;
+    playback.admits(&StreamName::from(&*name), &client).then(|| anonymous_headers(host).ok())?
 }
 
 /// A STUN or TURN server as `Link` headers (RFC 9725 4.6).

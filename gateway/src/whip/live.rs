@@ -31,17 +31,23 @@ use tokio::{
 };
 
 use super::{
-    MediaDirection, SDP, TrickleRequest, WhipState, created, negotiation::restart_credentials,
-    refusal::NOTHING_RETRY_AFTER, session::PatchOutcome,
+    MediaDirection, SDP, TrickleRequest, created, host::StreamHost,
+    negotiation::restart_credentials, refusal::NOTHING_RETRY_AFTER, session::PatchOutcome,
 };
-use crate::GatewayState;
 
 /// Codecs of live streams, independent of those configured for rooms.
 const CODECS: [Codec; 3] = [Codec::H264, Codec::Vp8, Codec::Opus];
 
+/// The state of these endpoints.
+#[derive(Clone)]
+pub(super) struct LiveState {
+    host: Arc<dyn StreamHost>,
+    viewers: Arc<Viewers>,
+}
+
 /// All stream viewers and publishers on this gateway; the node limits how many there are.
 #[derive(Debug, Default)]
-pub(super) struct Viewers(Mutex<BTreeMap<String, Arc<Viewer>>>);
+struct Viewers(Mutex<BTreeMap<String, Arc<Viewer>>>);
 
 /// A stream viewer or publisher.
 #[derive(Debug)]
@@ -68,7 +74,7 @@ impl Ice {
 
 /// Begins to watch.
 pub(super) async fn watch(
-    State(state): State<WhipState>,
+    State(state): State<LiveState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
@@ -77,38 +83,39 @@ pub(super) async fn watch(
 
 /// Begins to send.
 pub(super) async fn publish(
-    State(state): State<WhipState>,
+    State(state): State<LiveState>,
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
     state.enter(MediaDirection::Whip, stream, request).await
 }
 
-impl WhipState {
+impl LiveState {
+    pub(super) fn new(host: Arc<dyn StreamHost>) -> Self {
+        Self { host, viewers: Arc::default() }
+    }
+
     async fn enter(
         &self,
         direction: MediaDirection,
         stream: String,
         request: Request,
     ) -> Result<Response, Error> {
-        let shared = &self.shared;
-        if shared.draining() {
-            return Err(Error::Draining);
-        }
+        let host = &*self.host;
+        host.check_open()?;
         let address = client_address::address(request.extensions());
-        shared.limiter.join(Instant::now(), address)?;
+        host.limiter().join(Instant::now(), address)?;
         let stream = StreamName::from(stream);
         let refusal = |code: ErrorCode| {
             let message = code.text().to_owned();
             Error::Refused(NodeError { code, message, retry: Retry::Never })
         };
-        let origin = shared.config.live.origin.as_ref();
-        let origin = origin.ok_or_else(|| refusal(ErrorCode::StreamNotFound))?;
+        let playback = host.playback().ok_or_else(|| refusal(ErrorCode::StreamNotFound))?;
         let text = |value: Option<&str>| value.unwrap_or_default().to_owned();
         let referer = request.headers().get(header::REFERER).map(|value| value.to_str().ok());
         let (query, referer) = (text(request.uri().query()), referer.map(text));
         let who = StreamClient { query: &query, referer: referer.as_deref(), address };
-        if direction == MediaDirection::Whep && !origin.admits(&stream, &who) {
+        if direction == MediaDirection::Whep && !playback.admits(&stream, &who) {
             return Err(refusal(ErrorCode::StreamDenied));
         }
         super::media_type(request.headers(), SDP)?;
@@ -119,18 +126,21 @@ impl WhipState {
         // It was read as text a moment ago.
         let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
         let messages = match direction {
-            MediaDirection::Whep => origin.watch(&stream, &who).await.map_err(not_yet)?,
-            MediaDirection::Whip => origin.publish(&stream, &who).await?,
+            MediaDirection::Whep => playback.watch(&stream, &who).await.map_err(not_yet)?,
+            MediaDirection::Whip => {
+                let origin = host.config().live.origin.as_ref().ok_or(Error::NotFound)?;
+                origin.publish(&stream, &who).await?
+            }
         };
-        let answer = ask(shared, &messages, offer.clone()).await?;
+        let answer = ask(host, &messages, offer.clone()).await?;
         if is_refused(&answer) {
             let message = "the offer has none of the codecs of this stream";
             return Err(super::unacceptable(message.to_owned()));
         }
         let ice = Ice { offer, ufrag: parsed.ufrag, generation: 1 };
         let etag = ice.etag();
-        let id = self.viewers.register(messages, ice, shared.log.node());
-        let links = super::ice_servers::anonymous_headers(shared)?;
+        let id = self.viewers.register(messages, ice, host.node());
+        let links = super::ice_servers::anonymous_headers(host)?;
         created(links, &format!("{resource}/{id}"), &etag, answer)
     }
 }
@@ -147,7 +157,7 @@ fn not_yet(refusal: NodeError) -> NodeError {
 
 /// Takes candidates, or restarts ICE.
 pub(super) async fn patch(
-    State(state): State<WhipState>,
+    State(state): State<LiveState>,
     Path((_, id)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Error> {
@@ -161,7 +171,7 @@ pub(super) async fn patch(
         return PatchOutcome::Trickled.respond();
     };
     let offer = restarted(&ice.offer, &ufrag, &pwd);
-    let answer = ask(&state.shared, &viewer.messages, offer.clone()).await?;
+    let answer = ask(&*state.host, &viewer.messages, offer.clone()).await?;
     *ice = Ice { offer, ufrag: Some(ufrag), generation: ice.generation + 1 };
     viewer.trickle(fragment.candidates).await?;
     let fragment = write_fragment(&ice_of(&answer));
@@ -170,7 +180,7 @@ pub(super) async fn patch(
 
 /// Whether a session is there.
 pub(super) async fn find(
-    State(state): State<WhipState>,
+    State(state): State<LiveState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<StatusCode, Error> {
     let is_there = state.viewers.lock().contains_key(&id);
@@ -179,7 +189,7 @@ pub(super) async fn find(
 
 /// Ends watching or sending.
 pub(super) async fn end(
-    State(state): State<WhipState>,
+    State(state): State<LiveState>,
     Path((_, id)): Path<(String, String)>,
 ) -> Result<Response, Error> {
     state.viewers.lock().remove(&id).ok_or(Error::NotFound)?;
@@ -188,14 +198,14 @@ pub(super) async fn end(
 
 /// Has an offer answered.
 async fn ask(
-    shared: &GatewayState,
+    host: &dyn StreamHost,
     messages: &mpsc::Sender<ViewerMessage>,
     sdp: String,
 ) -> Result<String, Error> {
     let (reply, answer) = oneshot::channel();
     let sent = messages.send(ViewerMessage::Offer { sdp, reply }).await;
     sent.map_err(|_| Error::NotFound)?;
-    let answer = timeout(shared.config.limits.answer_after_max, answer).await;
+    let answer = timeout(host.config().limits.answer_after_max, answer).await;
     Ok(answer.map_err(|_| Error::Overloaded)?.map_err(|_| Error::Draining)??)
 }
 

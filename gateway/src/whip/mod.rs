@@ -8,9 +8,10 @@
 //! Codemap: [`rooms_whip`] parses bodies, pure; `track_selection` picks a viewer's
 //! tracks, pure; `session` is the task behind a resource; `offered_tracks` and `refusal` build its
 //! tracks and errors; `sessions` is the registry; `live` serves publishers and viewers of live
-//! streams; `resource` routes requests to their node; `ice_servers` writes `Link` headers; this
-//! file is HTTP.
+//! streams, on the node or edge that `host` describes; `resource` routes requests to their node;
+//! `ice_servers` writes `Link` headers; this file is HTTP.
 
+pub(crate) mod host;
 pub(crate) mod ice_servers;
 mod live;
 mod negotiation;
@@ -27,7 +28,7 @@ use std::sync::Arc;
 
 use axum::{
     Router,
-    extract::{Path, Query, Request, State},
+    extract::{FromRef, Path, Query, Request, State},
     http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header},
     middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
@@ -77,12 +78,29 @@ enum MediaDirection {
 struct WhipState {
     shared: GatewayState,
     table: Arc<SessionTable>,
-    viewers: Arc<live::Viewers>,
+    live: live::LiveState,
+}
+
+impl FromRef<WhipState> for live::LiveState {
+    fn from_ref(state: &WhipState) -> Self {
+        state.live.clone()
+    }
+}
+
+/// The routes of WHEP on an edge.
+pub(crate) fn edge_router(host: Arc<dyn host::StreamHost>) -> Router {
+    let offers = post(live::watch).get(endpoint).layer(map_response(accept_offers));
+    let session = patch(live::patch).delete(live::end).get(live::find);
+    Router::new()
+        .route("/whep/live/{stream}", offers)
+        .route("/whep/live/{stream}/{session}", session)
+        .with_state(live::LiveState::new(host))
 }
 
 /// Routes of WHIP and WHEP.
 pub(crate) fn router(shared: GatewayState) -> Router {
-    let state = WhipState { shared, table: Arc::default(), viewers: Arc::default() };
+    let live = live::LiveState::new(Arc::new(shared.clone()));
+    let state = WhipState { shared, table: Arc::default(), live };
     let at_its_node = |methods: MethodRouter<WhipState>| {
         methods.route_layer(from_fn_with_state(state.shared.clone(), resource::route))
     };

@@ -58,7 +58,7 @@ impl From<StreamError> for Error {
             StreamError::Busy => ErrorCode::StreamBusy,
             StreamError::NotFound => ErrorCode::StreamNotFound,
             StreamError::Ended => ErrorCode::StreamEnded,
-            StreamError::Full => ErrorCode::NodeOverloaded,
+            StreamError::Full | StreamError::NoUpstream => ErrorCode::NodeOverloaded,
             StreamError::Refused(_) => ErrorCode::CallbackRefused,
             StreamError::Unanswered => ErrorCode::CallbackUnavailable,
         };

@@ -9,11 +9,14 @@
 //! `whep` WebRTC viewers and publishers; `control` disconnecting and bans; `streams` the gateway's
 //! view; `faults` webhooks for lost media. Below them: `live_to_rtp`; `reporter` ordered reports to
 //! the log; `saved_jobs` jobs that a file holds at level 0; `request` checks of HTTP requests;
-//! `mint` randomness. `sessions`
-//! reports publishers to the log, and `viewers` counts over the cluster.
+//! `mint` randomness; `announcement` the size of lists for other nodes. `sessions`
+//! reports publishers to the log, and `viewers` counts over the cluster. `edges` lists edges, and
+//! serves WHEP on one.
 
+mod announcement;
 mod buckets;
 pub mod control;
+pub mod edges;
 mod egress;
 mod faults;
 mod forwarding;

@@ -5,6 +5,7 @@ use std::{io, net::SocketAddr, path::Path, sync::Arc, time::Duration};
 use axum::{Router, middleware};
 use futures_util::future::join_all;
 use live_core::mp4::OpenDemuxer;
+use live_edge::EdgeServer;
 use live_origin::{
     Hls, StreamRegistry, hls, http,
     record::{self, DiskReserve, Recordings},
@@ -89,6 +90,7 @@ pub struct LiveService {
     rtmp_server: rtmp::RtmpServer,
     routes: Router,
     hls: Hls,
+    edge_server: EdgeServer,
     has_worker: bool,
     egress: EgressService,
     pulls: Pulls,
@@ -115,15 +117,14 @@ impl LiveService {
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
         let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
         let worker = egress::worker(&settings.worker);
+        let cluster = Cluster { log: &log, mesh: &mesh, store: &store, webhooks: &webhooks };
         let (registry, hls) =
-            start_streams(settings.streams, settings.hls, worker.as_deref(), &mesh, &webhooks);
-        control::start(&log, &registry).await;
+            start_streams(settings.streams, settings.hls, worker.as_deref(), cluster).await;
 
         let reports = Reporter::start(&log);
         let stream_reports = StreamReports::start(&log, &mesh, &registry);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
         let place = PublicAddress::new(settings.public_url, parts.member_url);
-        let cluster = Cluster { log: &log, mesh: &mesh, store: &store, webhooks: &webhooks };
         let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
         let recordings = &files.recordings;
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
@@ -163,6 +164,7 @@ impl LiveService {
         let auth = Authenticator::new(parts.api_keys, log);
         let service = Self {
             routes: routes(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
+            edge_server: EdgeServer::for_node(&registry, &hls, &settings.edge_keys),
             play_referers,
             registry,
             origin: Arc::new(origin),
@@ -187,6 +189,8 @@ impl LiveService {
         self.pulls.reload(&settings.keys, settings.pull_private_networks);
         self.origin.target_guard.allows_private.set(settings.egress_private_networks);
         self.play_referers.set(settings.streams.access.play.referers.clone());
+        // Before the rules, whose new keys an edge that is shut out must not get.
+        self.edge_server.set_keys(&settings.edge_keys);
         self.registry.set_access(settings.streams.access);
     }
 
@@ -206,6 +210,12 @@ impl LiveService {
     #[must_use]
     pub fn hls(&self) -> Hls {
         self.hls.clone()
+    }
+
+    /// The server of the edges behind this node.
+    #[must_use]
+    pub const fn edge_server(&self) -> &EdgeServer {
+        &self.edge_server
     }
 
     /// What decides where egresses may push.
@@ -252,11 +262,7 @@ impl LiveService {
     /// Frequently requested HLS files, for the gateway's fast path.
     #[must_use]
     pub fn files(&self) -> Files {
-        let hls = self.hls.clone();
-        Files::new(hls::PATH_PREFIX, move |request| {
-            let hls = hls.clone();
-            async move { hls.answer(request).await }
-        })
+        self.hls.files()
     }
 
     /// Releases egresses and jobs to other nodes, then finishes and reports the recordings. The log
@@ -290,20 +296,21 @@ async fn listen(address: SocketAddr) -> Result<TcpListener, StartError> {
     Ok(listener)
 }
 
-/// Starts the streams of this node, with their HLS and their copies from other nodes.
-fn start_streams(
+/// Starts the streams of this node, with their HLS, their bans, and their copies from other nodes.
+async fn start_streams(
     streams: registry::Config,
     hls: hls::Config,
     worker: Option<&Path>,
-    mesh: &Mesh,
-    webhooks: &Webhooks,
+    Cluster { log, mesh, webhooks, .. }: Cluster<'_>,
 ) -> (StreamRegistry, Hls) {
     let aac_transcoders = TranscoderPool::new(worker, registry::AAC_TRANSCODERS_MAX);
     let streams = registry::Config { key_digest: stream_keys::digest, aac_transcoders, ..streams };
     let registry = StreamRegistry::new(streams);
     let hls = Hls::new(registry.clone(), hls);
     tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
+    remote_streams::limit_copies(log, &registry);
     remote_streams::start(mesh, &registry, &hls);
+    control::start(log, &registry).await;
     (registry, hls)
 }
 
@@ -324,7 +331,7 @@ fn routes(
         .merge(recording::stills::router(registry, hls, jobs))
 }
 
-/// The parts of the node through which recorded files reach the cluster.
+/// The parts of the node through which streams and recorded files reach the cluster.
 #[derive(Clone, Copy)]
 struct Cluster<'a> {
     log: &'a LogClient,

@@ -13,6 +13,8 @@ pub struct Settings {
     pub keys: BTreeMap<String, String>,
     /// Access rules and limits of streams.
     pub streams: registry::Config,
+    /// The keys with which edges are admitted.
+    pub edge_keys: Vec<String>,
     /// Segments and playlists.
     pub hls: hls::Config,
     /// Where recordings are kept, and for how long.

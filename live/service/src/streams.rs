@@ -11,7 +11,7 @@ use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{BucketFolder, Origin, Stream, StreamClient},
+    streams::{BucketFolder, Origin, Playback, Stream, StreamClient},
 };
 use tokio::sync::mpsc;
 
@@ -56,13 +56,26 @@ impl Streams {
     }
 }
 
+impl Playback for Streams {
+    fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
+        self.registry.check(&visit(Protocol::Whep, stream, watcher)).is_ok()
+    }
+
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        who: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
+        Box::pin(async move {
+            let seat = self.registry.watch(&visit(Protocol::Whep, stream, who)).await;
+            self.whep.watch(seat.map_err(refusal_of)?, who.query)
+        })
+    }
+}
+
 impl Origin for Streams {
     fn sign(&self, stream: &StreamName, now_s: u64) -> String {
         self.registry.sign(stream, now_s + WATCHED_FOR_S)
-    }
-
-    fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
-        self.registry.check(&visit(Protocol::Whep, stream, watcher)).is_ok()
     }
 
     fn admit_viewer<'a>(
@@ -125,17 +138,6 @@ impl Origin for Streams {
         self.registry.cluster_viewers(stream.as_str()).0
     }
 
-    fn watch<'a>(
-        &'a self,
-        stream: &'a StreamName,
-        who: &'a StreamClient<'a>,
-    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
-        Box::pin(async move {
-            let seat = self.registry.watch(&visit(Protocol::Whep, stream, who)).await;
-            self.whep.watch(seat.map_err(refusal_of)?, who.query)
-        })
-    }
-
     fn publish<'a>(
         &'a self,
         stream: &'a StreamName,
@@ -145,7 +147,7 @@ impl Origin for Streams {
     }
 }
 
-fn visit<'a>(
+pub(crate) fn visit<'a>(
     protocol: Protocol,
     stream: &'a StreamName,
     who: &StreamClient<'a>,

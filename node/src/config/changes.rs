@@ -21,6 +21,7 @@ const RELOADABLE: &[&str] = &[
     "library.public_url",
     "library.separate_keys",
     "limit",
+    "live.edge_keys",
     "live.play",
     "live.pull_private_networks",
     "live.push",
@@ -47,8 +48,13 @@ impl Config {
         if key.starts_with("tls.") {
             return self.tls.is_enabled() && next.tls.is_enabled() && !TLS_LISTENERS.contains(&key);
         }
-        RELOADABLE.iter().any(|live| key == *live || key.starts_with(&format!("{live}.")))
+        is_among(key, RELOADABLE)
     }
+}
+
+/// Whether a key is one of these, or in one of these sections.
+pub(super) fn is_among(key: &str, listed: &[&str]) -> bool {
+    listed.iter().any(|listed| key == *listed || key.starts_with(&format!("{listed}.")))
 }
 
 fn differing(key: &str, before: &Value, after: &Value) -> Vec<String> {

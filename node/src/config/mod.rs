@@ -6,6 +6,7 @@
 
 mod aliases;
 mod changes;
+mod edge;
 mod environment;
 mod files;
 mod filter;
@@ -36,6 +37,7 @@ use live_core::srt::PASSPHRASE_BYTES;
 
 use self::aliases::CurrentKeys;
 pub(crate) use self::{
+    edge::EdgeFlags,
     filter::Filter,
     settings::{AccessConfig, Config, Live, Log},
 };
@@ -155,6 +157,7 @@ impl Config {
             self.keys.entry("devkey".to_owned()).or_insert_with(|| "secret".to_owned());
             self.bind = IpAddr::V4(Ipv4Addr::LOCALHOST);
             self.rtc.bind.get_or_insert(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
+            self.live.edge_keys.push(edge::DEV_KEY.to_owned());
             self.drain_s = 0;
         }
         self.data = flags.data.unwrap_or_else(|| std::mem::take(&mut self.data));
@@ -167,11 +170,17 @@ impl Config {
     }
 
     fn check(&self) -> anyhow::Result<()> {
+        self.check_edge_keys()?;
         if self.keys.is_empty() {
             bail!(
                 "no API key is configured: set [keys] in the file, STOA_KEYS=\"key: secret\", or use --dev"
             );
         }
+        self.check_values()
+    }
+
+    /// The checks that hold for a node and for an edge.
+    fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;
         self.log.filter()?;
@@ -204,6 +213,14 @@ impl Config {
         stun_servers::check(&self.rtc.stun_servers)?;
         self.otlp.check()?;
         self.operators.check()?;
+        for (key, value, most) in [
+            ("streams_max", self.live.streams_max, 100_000),
+            ("viewers_max", self.live.viewers_max, 1_000_000),
+        ] {
+            if !(1..=most).contains(&value) {
+                bail!("live.{key} is {value}, allowed are 1 to {most}");
+            }
+        }
         let Live { hls_window_s: window, hls_unwatched_s: unwatched, .. } = self.live;
         if !(10..=3_600).contains(&window) || unwatched > window {
             bail!(

@@ -44,7 +44,10 @@ fn secrets(config: &Config) -> Vec<Secret<'_>> {
     let given = optional.into_iter().filter(|(_, secret)| !secret.is_empty());
     let callbacks = config.webhook.tencent.iter();
     let callbacks = callbacks.map(|it| ("a key of webhook.tencent".to_owned(), it.key.as_str()));
+    let edges = config.live.edge_keys.iter();
+    let edges = edges.map(|key| ("a key of live.edge_keys".to_owned(), key.as_str()));
     keys.chain(signing)
+        .chain(edges)
         .chain(callbacks)
         .chain(given.map(|(key, secret)| (key.to_owned(), secret)))
         .collect()

@@ -44,11 +44,29 @@ impl Config {
         let usual = Limits::default();
         Limits {
             sockets_max: self.limit.sockets_max,
+            // Each viewer of HTTP-FLV or HLS holds one.
+            connections_max: usual.connections_max + self.live.viewers_max,
             send_timeout: self.timeouts.write(),
             joins: Rate { per_second: self.limit.joins_per_second, ..usual.joins },
             rest_user_per_second: rest.user_per_second,
             rest_backend_per_second: rest.backend_per_second,
             ..usual
+        }
+    }
+
+    /// What the gateways of a node and of an edge have in common.
+    pub(crate) fn http_settings(&self) -> gateway::Config {
+        let ice_servers = self.rtc.ice_servers.iter().map(|server| gateway::IceServer {
+            urls: server.urls.clone(),
+            username: server.username.clone(),
+            credential: server.credential.clone(),
+        });
+        gateway::Config {
+            behind_proxy: self.behind_proxy,
+            path_prefix: self.path_prefix().unwrap_or_default().into(),
+            ice_servers: ice_servers.collect(),
+            limits: self.gateway_limits(),
+            ..gateway::Config::default()
         }
     }
 

@@ -85,6 +85,8 @@ pub(crate) struct Config {
     pub(crate) media: crate::library::MediaConfig,
     /// [Live streams](../streaming/streams.md) and their [recordings](../streaming/recording.md).
     pub(crate) live: Live,
+    /// Makes a process an [edge](../streaming/edges.md). Only `stoa edge` takes these keys.
+    pub(crate) edge: super::edge::EdgeConfig,
     /// [Egress](../calls/egress.md) sends a room out as a live stream.
     pub(crate) egress: EgressConfig,
     /// The [history of calls](../calls/history.md). The leader's values hold for the cluster, so
@@ -239,6 +241,17 @@ pub(crate) struct Live {
     pub(crate) push: AccessConfig,
     /// Who may watch a stream. A reload applies changes to new requests and connections.
     pub(crate) play: AccessConfig,
+    /// The keys with which [edges](../streaming/edges.md) pull streams. Without one, the node
+    /// serves no edges. A reload disconnects those whose key is gone. Development mode adds the
+    /// key `secret`.
+    pub(crate) edge_keys: Vec<String>,
+    /// The most streams on this node or edge, from 1 to 100000. It counts those that are published
+    /// here, those that are pulled for viewers, and names that are kept for an interrupted
+    /// publisher.
+    pub(crate) streams_max: usize,
+    /// The most RTMP, FLV and WHEP viewers on this node or edge, from 1 to 1000000. As many HLS
+    /// requests may wait at once, and the limits on connections grow with it.
+    pub(crate) viewers_max: usize,
     /// The most RTMP and RTMPS connections from one IPv4 address or IPv6 /64. Raise it behind a
     /// proxy or a large NAT. 0 means no limit.
     pub(crate) rtmp_per_address: usize,
@@ -392,6 +405,7 @@ impl Default for Config {
             library: crate::library::LibraryConfig::default(),
             media: crate::library::MediaConfig::default(),
             live: Live::default(),
+            edge: super::edge::EdgeConfig::default(),
             egress: EgressConfig::default(),
             history: super::history::History::default(),
             webhook: Webhook::default(),
@@ -460,6 +474,9 @@ impl Default for Live {
         Self {
             push: AccessConfig::default(),
             play: AccessConfig::default(),
+            edge_keys: Vec::new(),
+            streams_max: 10_000,
+            viewers_max: 20_000,
             rtmp_per_address: 1_000,
             rtmps_port: None,
             srt_port: None,

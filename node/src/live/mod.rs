@@ -35,8 +35,11 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
             access: StreamAccess { push, play },
             write_timeout: config.timeouts.write(),
             hls_viewer_timeout: config.timeouts.hls_viewer(),
+            streams_max: live.streams_max,
+            viewers_max: live.viewers_max,
             ..registry::Config::default()
         },
+        edge_keys: live.edge_keys.clone(),
         hls: window(live),
         recordings: recordings(config)?,
         store: live.store.clone(),
@@ -102,5 +105,6 @@ fn window(live: &Live) -> hls::Config {
     let bytes_max = usual.settings.bytes_max.saturating_mul(times);
     let window = Duration::from_secs(seconds);
     let settings = Settings { window, bytes_max, ..usual.settings };
-    hls::Config { settings, unwatched: Duration::from_secs(live.hls_unwatched_s), ..usual }
+    let unwatched = Duration::from_secs(live.hls_unwatched_s);
+    hls::Config { settings, unwatched, waiting_max: live.viewers_max, ..usual }
 }

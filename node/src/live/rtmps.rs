@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::Context as _;
-use live_service::LiveService;
+use live_origin::rtmp::RtmpServer;
 use platform_tls::Tls;
 use tokio::net::TcpListener;
 
@@ -30,7 +30,7 @@ pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
 ///
 /// # Errors
 /// The port that `live.rtmps_port` names cannot be bound.
-pub(crate) async fn start(config: &Config, tls: &Tls, live: &LiveService) -> anyhow::Result<()> {
+pub(crate) async fn start(config: &Config, tls: &Tls, rtmp: &RtmpServer) -> anyhow::Result<()> {
     let Some((address, server_config)) = address(config).zip(tls.server_config()) else {
         return Ok(());
     };
@@ -46,6 +46,6 @@ pub(crate) async fn start(config: &Config, tls: &Tls, live: &LiveService) -> any
     };
 
     tracing::info!(%address, "listening for RTMPS");
-    tokio::spawn(live.rtmp_server().serve_tls(listener, server_config));
+    tokio::spawn(rtmp.serve_tls(listener, server_config));
     Ok(())
 }

@@ -85,18 +85,15 @@ impl Metrics {
     fn collect(&self, streams: &StreamRegistry) -> Exposition {
         let status = self.log.status();
         let mut scrape = Exposition::from_recorder(&self.recorded(&status));
-        self.collect_process(&mut scrape);
+        collect_process(&mut scrape, self.started_at);
+        self.collect_disk(&mut scrape);
         collect_rooms(&mut scrape, *self.gauges.borrow());
         collect_streams(&mut scrape, streams);
         collect_raft(&mut scrape, &status);
         scrape.count("stoa_feature_level", &[], self.log.level().0.into());
         scrape.count("stoa_feature_level_supported", &[], Level::MAX.0.into());
         collect_links(&mut scrape, &status, &self.log.mesh().peers().borrow());
-        for shard in &self.shards {
-            let number = shard.shard.0.to_string();
-            collect_packets(&mut scrape, &number, &shard.counters);
-            collect_times(&mut scrape, &number, &shard.counters);
-        }
+        collect_shards(&mut scrape, &self.shards);
         scrape
     }
 
@@ -120,19 +117,33 @@ impl Metrics {
         self.shards.iter().map(|shard| shard.udp).collect()
     }
 
-    fn collect_process(&self, scrape: &mut Exposition) {
-        let ProcessStats { cpu_us, memory_bytes, files, files_max } = ProcessStats::read();
-        scrape.count("stoa_build_info", &[("version", version())], 1);
-        scrape.count("process_start_time_seconds", &[], self.started_at);
-        scrape.seconds("process_cpu_seconds_total", &[], cpu_us);
-        scrape.count("process_resident_memory_bytes", &[], memory_bytes);
-        scrape.count("process_open_fds", &[], files);
-        scrape.count("process_max_fds", &[], files_max);
+    fn collect_disk(&self, scrape: &mut Exposition) {
         if let Ok(disk) = rustix::fs::statvfs(&self.data) {
             scrape.count("stoa_data_free_bytes", &[], disk.f_bavail.saturating_mul(disk.f_frsize));
             scrape.count("stoa_data_size_bytes", &[], disk.f_blocks.saturating_mul(disk.f_frsize));
         }
     }
+}
+
+/// The route `/metrics` of an edge.
+///
+/// # Errors
+/// No recorder is installed.
+pub(crate) fn edge_metrics(
+    shards: Vec<ShardHandle>,
+    streams: StreamRegistry,
+) -> anyhow::Result<Router> {
+    let recorder = RECORDER.get().context("telemetry has not started")?;
+    let started_at = log_time().as_secs();
+    let render = move || async move {
+        let mut scrape = Exposition::from_recorder(&recorder.render());
+        collect_process(&mut scrape, started_at);
+        collect_streams(&mut scrape, &streams);
+        collect_shards(&mut scrape, &shards);
+        scrape.zero_missing_counters();
+        scrape.to_string()
+    };
+    Ok(Router::new().route("/metrics", get(render)))
 }
 
 /// Installs the recorder of this process; what is counted before is lost.
@@ -178,6 +189,24 @@ fn register_series() {
         for value in values {
             metrics::counter!(name, label => *value).increment(0);
         }
+    }
+}
+
+fn collect_process(scrape: &mut Exposition, started_at: u64) {
+    let ProcessStats { cpu_us, memory_bytes, files, files_max } = ProcessStats::read();
+    scrape.count("stoa_build_info", &[("version", version())], 1);
+    scrape.count("process_start_time_seconds", &[], started_at);
+    scrape.seconds("process_cpu_seconds_total", &[], cpu_us);
+    scrape.count("process_resident_memory_bytes", &[], memory_bytes);
+    scrape.count("process_open_fds", &[], files);
+    scrape.count("process_max_fds", &[], files_max);
+}
+
+fn collect_shards(scrape: &mut Exposition, shards: &[ShardHandle]) {
+    for shard in shards {
+        let number = shard.shard.0.to_string();
+        collect_packets(scrape, &number, &shard.counters);
+        collect_times(scrape, &number, &shard.counters);
     }
 }
 

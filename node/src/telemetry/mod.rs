@@ -8,7 +8,7 @@ mod readings;
 mod version;
 
 pub(crate) use self::{
-    metrics::Metrics,
+    metrics::{Metrics, edge_metrics},
     version::{build, version},
 };
 

@@ -146,7 +146,7 @@ metrics! {
         Counter stoa_migrations_total(outcome) "Sessions of other nodes that resumed here: `migrated`, or why not."
         Gauge stoa_gateway_sessions() "Signalling sessions."
         Counter stoa_gateway_connections_refused_total()
-            "TCP connections beyond 8192 not yet upgraded."
+            "TCP connections over the limit, WebSockets apart."
         Counter stoa_gateway_sockets_refused_total() "Signalling sockets refused."
         Counter stoa_gateway_sockets_slow_total() "Signalling sockets that did not drain."
         Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
@@ -221,6 +221,15 @@ metrics! {
         Counter stoa_turn_connections_total(protocol) "Connections to the shared TCP port."
         Counter stoa_turn_refused_total(reason) "Refused requests, packets and connections."
     }
+    "Edges" {
+        Gauge stoa_edge_links() "Edges directly behind this node or edge."
+        Gauge stoa_edge_copies() "Streams on their way to those edges."
+        Counter stoa_edge_refused_total(reason) "Refused requests of edges: key, limit or tier."
+        Gauge stoa_edge_linked() "1 while this edge has an upstream. Nodes do not have it."
+        Counter stoa_edge_failovers_total() "Links of this edge to an upstream, after its first."
+        Counter stoa_edge_request_failures_total()
+            "Requests of this edge for HLS files and approvals that no upstream answered."
+    }
     "Streams" {
         Gauge stoa_live_streams() "Streams published to this node."
         Gauge stoa_live_viewers() "Viewers on this node; estimated for HLS."
@@ -232,11 +241,11 @@ metrics! {
             "Answers of the back end about HLS viewers that were forgotten for lack of room."
         Counter stoa_live_streams_refused_total() "Streams over the node's limit."
         Counter stoa_live_streams_unannounced_total()
-            "Streams beyond the 8000 announced to other nodes."
+            "Streams beyond the megabyte of names that is announced to other nodes."
         Counter stoa_live_duplicate_publishers_total()
             "Publishers dropped because another node has an earlier one."
-        Gauge stoa_live_remote_streams() "Streams pulled from other nodes."
-        Counter stoa_live_remote_streams_refused_total() "Pulls from other nodes beyond 500."
+        Gauge stoa_live_remote_streams() "Streams pulled from other nodes, or by an edge."
+        Counter stoa_live_remote_streams_refused_total() "Pulls from other nodes over the limit."
         Counter stoa_live_viewers_refused_total() "Viewers over the node's limit."
         Counter stoa_live_viewer_skips_total() "Slow viewers' skips to the newest key frame."
         Counter stoa_live_viewer_events_dropped_total() "Events that no WHEP viewer took."

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use arc_swap::ArcSwapOption;
 use platform_log::LogClient;
 use rustls::{
+    pki_types::UnixTime,
     server::{ClientHello, ResolvesServerCert},
     sign::CertifiedKey,
 };
@@ -17,11 +18,12 @@ pub(crate) const ACME_ALPN: &[u8] = b"acme-tls/1";
 #[derive(Debug)]
 pub(crate) struct Resolver {
     current: ArcSwapOption<CertifiedKey>,
-    log: LogClient,
+    /// Holds the challenges of ACME. An edge has none.
+    log: Option<LogClient>,
 }
 
 impl Resolver {
-    pub(crate) fn new(log: LogClient) -> Self {
+    pub(crate) fn new(log: Option<LogClient>) -> Self {
         expiry().set(0);
         Self { current: ArcSwapOption::empty(), log }
     }
@@ -36,7 +38,7 @@ impl Resolver {
         self.current.store(Some(certified));
         let (names, expires) = (leaf.names.join(","), leaf.expires);
         tracing::info!(names, expires, "certificate loaded");
-        if leaf.expires_at <= self.log.now() {
+        if leaf.expires_at.as_secs() <= UnixTime::now().as_secs() {
             tracing::warn!(names, expires, "the certificate has expired");
         }
     }
@@ -46,7 +48,8 @@ impl Resolver {
     }
 
     fn answer(&self, domain: &str) -> Option<Arc<CertifiedKey>> {
-        let challenge = challenges::find(&self.log, |challenge| challenge.domain == domain)?;
+        let challenge =
+            challenges::find(self.log.as_ref()?, |challenge| challenge.domain == domain)?;
         tracing::debug!(domain, "answering TLS-ALPN-01");
         challenges::certificate(challenge).ok().map(Arc::new)
     }

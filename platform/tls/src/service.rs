@@ -45,11 +45,7 @@ impl Tls {
         log: &LogClient,
         mesh: Mesh,
     ) -> Result<Self> {
-        for counter in
-            [loads("ok"), loads("failed"), refused("no_certificate"), refused("capacity")]
-        {
-            counter.increment(0);
-        }
+        register_counters();
         let (sender, settings) = watch::channel(config.clone());
         if !config.is_enabled() {
             return Ok(Self { config: sender, server: None });
@@ -62,18 +58,39 @@ impl Tls {
             })?;
             tokio::spawn(redirect::serve(listener, config.port, log.clone()));
         }
-        let resolver = Arc::new(Resolver::new(log.clone()));
+        let resolver = Arc::new(Resolver::new(Some(log.clone())));
         let acme = Acme::start(settings.clone(), folder, log, mesh, Arc::clone(&resolver));
         match config.subject() {
             Some(subject) => acme.load_local(&subject).await?,
             None => load_files(config, &resolver).await?,
         }
         tokio::spawn(keep_current(settings, acme, Arc::clone(&resolver), log.clone()));
-        let mut server = ServerConfig::builder_with_provider(Arc::new(default_provider()))
-            .with_safe_default_protocol_versions()?
-            .with_no_client_auth()
-            .with_cert_resolver(resolver);
+        let mut server = server_config(resolver)?;
         server.alpn_protocols.push(ACME_ALPN.into());
+        Ok(Self { config: sender, server: Some(Arc::new(server)) })
+    }
+
+    /// Serves only the configured files, without ACME and redirects, which need a cluster.
+    ///
+    /// # Errors
+    /// A file is unusable.
+    pub async fn from_files(config: Config) -> Result<Self> {
+        register_counters();
+        let sender = watch::Sender::new(config.clone());
+        if !config.has_files() {
+            return Ok(Self { config: sender, server: None });
+        }
+
+        let resolver = Arc::new(Resolver::new(None));
+        load_files(config.clone(), &resolver).await?;
+        let server = server_config(Arc::clone(&resolver))?;
+        tokio::spawn(async move {
+            let mut last_error = None;
+            loop {
+                sleep(POLL_EVERY).await;
+                report(load_files(config.clone(), &resolver).await, &mut last_error);
+            }
+        });
         Ok(Self { config: sender, server: Some(Arc::new(server)) })
     }
 
@@ -100,6 +117,28 @@ impl Tls {
     }
 }
 
+fn register_counters() {
+    for counter in [loads("ok"), loads("failed"), refused("no_certificate"), refused("capacity")] {
+        counter.increment(0);
+    }
+}
+
+fn server_config(resolver: Arc<Resolver>) -> Result<ServerConfig> {
+    let builder = ServerConfig::builder_with_provider(Arc::new(default_provider()));
+    let builder = builder.with_safe_default_protocol_versions()?;
+    Ok(builder.with_no_client_auth().with_cert_resolver(resolver))
+}
+
+/// Logs a failed update, unless the last one failed in the same way.
+fn report(outcome: Result<()>, last_error: &mut Option<String>) {
+    let error = outcome.err().map(|error| format!("{error:#}"));
+    if error.is_some() && error != *last_error {
+        loads("failed").increment(1);
+        tracing::warn!(error, "certificate not updated");
+    }
+    *last_error = error;
+}
+
 async fn keep_current(
     mut settings: watch::Receiver<Config>,
     mut acme: Acme,
@@ -114,12 +153,7 @@ async fn keep_current(
             Some(subject) => acme.poll(&config, subject, is_reloaded).await,
             None => load_files(config, &resolver).await,
         };
-        let error = outcome.err().map(|error| format!("{error:#}"));
-        if error.is_some() && error != last_error {
-            loads("failed").increment(1);
-            tracing::warn!(error, "certificate not updated");
-        }
-        last_error = error;
+        report(outcome, &mut last_error);
         is_reloaded = tokio::select! {
             Ok(()) = settings.changed() => true,
             _ = stored.next() => false,

@@ -13,13 +13,26 @@ use tokio::sync::mpsc;
 
 use crate::node_api::{NodeError, ViewerMessage};
 
-/// The node's live streaming origin.
-pub trait Origin: fmt::Debug + Send + Sync {
-    /// The signed playback query of a stream, without `?`; empty if playback is public.
-    fn sign(&self, stream: &StreamName, now_s: u64) -> String;
-
+/// The playback of streams over WebRTC, on a node or on an edge.
+pub trait Playback: fmt::Debug + Send + Sync {
     /// Whether the access rules let a client play a stream. Bans and the back end are not asked.
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool;
+
+    /// Admits and adds a WebRTC viewer. Dropping the queue removes it.
+    ///
+    /// # Errors
+    /// The client is refused, the stream is unknown or has ended, or there are too many viewers.
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        who: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
+}
+
+/// The node's live streaming origin.
+pub trait Origin: Playback {
+    /// The signed playback query of a stream, without `?`; empty if playback is public.
+    fn sign(&self, stream: &StreamName, now_s: u64) -> String;
 
     /// The stream that a client gets when it plays this one: the same admission as for HLS.
     ///
@@ -60,16 +73,6 @@ pub trait Origin: fmt::Debug + Send + Sync {
     fn cluster_viewers(&self, _stream: &StreamName) -> [u32; 4] {
         [0; 4]
     }
-
-    /// Admits and adds a WebRTC viewer. Dropping the queue removes it.
-    ///
-    /// # Errors
-    /// The client is refused, the stream is unknown or has ended, or there are too many viewers.
-    fn watch<'a>(
-        &'a self,
-        stream: &'a StreamName,
-        who: &'a StreamClient<'a>,
-    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
 
     /// Claims a stream for a WebRTC publisher. Dropping the queue ends the stream.
     ///

@@ -14,7 +14,7 @@ use proto::{
 use reqwest::{Client, Method};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{Origin, Stream, StreamClient},
+    streams::{Origin, Playback, Stream, StreamClient},
 };
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -28,15 +28,25 @@ use crate::{
 #[derive(Debug, Default)]
 struct FakeOrigin(Mutex<Vec<String>>);
 
-impl Origin for FakeOrigin {
-    fn sign(&self, _: &StreamName, _: u64) -> String {
-        "word=friend".to_owned()
-    }
-
+impl Playback for FakeOrigin {
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
         let StreamClient { query, referer, address } = watcher;
         self.0.lock().push(format!("{stream} {referer:?} {address}"));
         *query == "word=friend"
+    }
+
+    fn watch<'a>(
+        &'a self,
+        _: &'a StreamName,
+        _: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
+        unreachable!("nobody watches over WebRTC here")
+    }
+}
+
+impl Origin for FakeOrigin {
+    fn sign(&self, _: &StreamName, _: u64) -> String {
+        "word=friend".to_owned()
     }
 
     fn may_own(&self, _: &StreamName, client: &StreamClient<'_>) -> bool {
@@ -54,14 +64,6 @@ impl Origin for FakeOrigin {
     fn streams(&self) -> Vec<Stream> {
         let (name, node, faults) = ("show".into(), NodeId(1), Vec::new());
         vec![Stream { name, live: true, viewers: 5, node, pull: None, faults }]
-    }
-
-    fn watch<'a>(
-        &'a self,
-        _: &'a StreamName,
-        _: &'a StreamClient<'a>,
-    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
-        unreachable!("nobody watches over WebRTC here")
     }
 
     fn publish<'a>(

@@ -10,7 +10,7 @@ use proto::{
 use reqwest::{Client, Response};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{Origin, Stream, StreamClient},
+    streams::{Origin, Playback, Stream, StreamClient},
 };
 use tokio::sync::mpsc;
 
@@ -23,25 +23,9 @@ const FRAGMENT: &str = "application/trickle-ice-sdpfrag";
 #[derive(Debug)]
 struct Show(mpsc::Sender<mpsc::Receiver<ViewerMessage>>);
 
-impl Origin for Show {
-    fn sign(&self, _: &StreamName, _: u64) -> String {
-        String::new()
-    }
-
+impl Playback for Show {
     fn admits(&self, _: &StreamName, watcher: &StreamClient<'_>) -> bool {
         watcher.query == "word=friend"
-    }
-
-    fn may_own(&self, _: &StreamName, client: &StreamClient<'_>) -> bool {
-        client.query == "word=owner"
-    }
-
-    fn refuses_target<'a>(&'a self, _: &'a str) -> BoxFuture<'a, bool> {
-        Box::pin(async { false })
-    }
-
-    fn streams(&self) -> Vec<Stream> {
-        Vec::new()
     }
 
     fn watch<'a>(
@@ -57,6 +41,24 @@ impl Origin for Show {
             self.0.try_send(inbox).unwrap();
             Ok(messages)
         })
+    }
+}
+
+impl Origin for Show {
+    fn sign(&self, _: &StreamName, _: u64) -> String {
+        String::new()
+    }
+
+    fn may_own(&self, _: &StreamName, client: &StreamClient<'_>) -> bool {
+        client.query == "word=owner"
+    }
+
+    fn refuses_target<'a>(&'a self, _: &'a str) -> BoxFuture<'a, bool> {
+        Box::pin(async { false })
+    }
+
+    fn streams(&self) -> Vec<Stream> {
+        Vec::new()
     }
 
     fn publish<'a>(

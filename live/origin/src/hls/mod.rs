@@ -22,7 +22,7 @@ use std::{
 use axum::http::Request;
 use live_core::hls::Settings;
 use parking_lot::{Mutex, MutexGuard};
-use platform_http::files::FileResponse;
+use platform_http::files::{FileResponse, Files};
 use proto::id::StreamName;
 
 pub(crate) use self::serve::{CACHE_LATEST, file, main_playlist, rendition_file, with_cors};
@@ -122,6 +122,16 @@ impl Hls {
     /// request as `ConnectInfo`.
     pub async fn answer(&self, request: Request<()>) -> Option<FileResponse> {
         serve::answer(self, StreamRequest::of(request.into_parts().0)).await
+    }
+
+    /// [`Self::answer`], for the gateway's fast path.
+    #[must_use]
+    pub fn files(&self) -> Files {
+        let hls = self.clone();
+        Files::new(PATH_PREFIX, move |request| {
+            let hls = hls.clone();
+            async move { hls.answer(request).await }
+        })
     }
 
     /// The stream's files, which begin with this call if there are none.

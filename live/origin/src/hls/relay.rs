@@ -40,8 +40,6 @@ use crate::{
 const PLACEHOLDER: &str = "?viewer";
 /// The folder of a stream's text track.
 const CAPTIONS: &str = "captions";
-/// Most streams that are relayed at once.
-const STREAMS_MAX: usize = 500;
 /// Files never change, and viewers ask for one within seconds of each other.
 const FILE_KEPT_FOR: Duration = Duration::from_secs(30);
 /// The answer to a blocking reload is newer than whatever its viewer has.
@@ -63,6 +61,18 @@ pub struct RelayedFile {
     pub(super) body: Bytes,
 }
 
+impl From<Response<Bytes>> for RelayedFile {
+    fn from(response: Response<Bytes>) -> Self {
+        Self { status: response.status().as_u16(), body: response.into_body() }
+    }
+}
+
+impl From<StreamError> for RelayedFile {
+    fn from(refusal: StreamError) -> Self {
+        Error::from(refusal).response().into()
+    }
+}
+
 /// The HLS of other nodes.
 pub trait RemoteOrigins: Send + Sync {
     /// What [`Hls::answer_node`] returns on a node. `None` also if that is gone, or too old.
@@ -80,9 +90,13 @@ pub trait Captions: Send + Sync {
     ) -> BoxFuture<'a, Option<Response<Bytes>>>;
 }
 
-/// Marks the request of another node, which has admitted and counted its viewers.
-#[derive(Clone, Copy)]
-pub(super) struct FromNode;
+/// Marks the request of a server that has admitted and counted its viewers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Requester {
+    /// It asks the origin, so its request is not relayed again.
+    Node,
+    Edge,
+}
 
 /// A viewer's request for a stream of another node.
 struct RelayRequest<'a> {
@@ -106,23 +120,42 @@ impl Hls {
 
     /// Answers another node's request for a path and query. `None`: this is not the origin.
     pub async fn answer_node(&self, target: &str) -> Option<RelayedFile> {
-        let request = Request::get(target).extension(FromNode).extension(Admitted).body(()).ok()?;
+        self.answer_server(Requester::Node, target).await
+    }
+
+    /// Answers an edge's request for a path and query, wherever the stream is published.
+    pub async fn answer_edge(&self, target: &str) -> RelayedFile {
+        let answer = self.answer_server(Requester::Edge, target).await;
+        answer.unwrap_or_else(|| StreamError::NotFound.into())
+    }
+
+    async fn answer_server(&self, requester: Requester, target: &str) -> Option<RelayedFile> {
+        let request =
+            Request::get(target).extension(requester).extension(Admitted).body(()).ok()?;
         let uri = request.uri().clone();
         let path = uri.path().strip_prefix(PATH_PREFIX)?;
         let (stream, rest) = path.split_once('/').or_else(|| path.rsplit_once('.'))?;
-        if self.shared.registry.remote_origin(stream).is_some() {
+        let is_served = match requester {
+            Requester::Node => self.shared.registry.remote_origin(stream).is_none(),
+            // The inputs of a failover have no such names, and are not for viewers.
+            Requester::Edge => is_name(stream),
+        };
+        if !is_served {
             return None;
         }
 
-        let captions = self.shared.captions.get().and_then(Weak::upgrade);
-        let response = match (rest.split_once('/'), captions) {
-            (Some((CAPTIONS, file)), Some(captions)) => {
-                captions.answer(stream, file, request.into_parts().0).await
-            }
+        let response = match rest.split_once('/') {
+            Some((CAPTIONS, file)) => self.captions(stream, file, request.into_parts().0).await,
             _ => self.answer(request).await.map(|answer| answer.response),
         };
-        let response = response.unwrap_or_else(|| Error::not_found().response());
-        Some(RelayedFile { status: response.status().as_u16(), body: response.into_body() })
+        Some(response.unwrap_or_else(|| Error::not_found().response()).into())
+    }
+
+    async fn captions(&self, stream: &str, file: &str, request: Parts) -> Option<Response<Bytes>> {
+        match self.relay_captions(stream, file, request.clone()).await {
+            Some(relayed) => Some(relayed.response),
+            None => self.shared.captions.get()?.upgrade()?.answer(stream, file, request).await,
+        }
     }
 
     /// Admits the viewer of a text track. Returns the stream that it gets, and a request that
@@ -157,7 +190,8 @@ impl Hls {
         path: &[&str],
         asked: &StreamRequest,
     ) -> Option<Result<FileResponse, Error>> {
-        self.shared.registry.remote_origin(stream).filter(|_| !is_from_node(asked))?;
+        let is_from_node = || asked.parts.extensions.get() == Some(&Requester::Node);
+        self.shared.registry.remote_origin(stream).filter(|_| !is_from_node())?;
         // Boxed, so that requests at the origin do not carry its state.
         Box::pin(self.relay_from_origin(stream, path, asked)).await.transpose()
     }
@@ -185,14 +219,18 @@ impl Hls {
 
         let (media_type, cache_control, body, file) = if let Some(name) = request.file() {
             metrics::counter!("stoa_hls_files_total").increment(1);
-            registry.record_hls_bytes(stream, relayed.body.len());
+            if is_from_viewer(asked) {
+                registry.record_hls_bytes(stream, relayed.body.len());
+            }
             let is_text = name.ends_with(".vtt");
             let media_type = if is_text { "text/vtt; charset=utf-8" } else { "video/mp4" };
             let file = cache.hot_segments.file(&path.join("/"), &relayed.body);
             (media_type, CACHE_FILE, relayed.body, file)
         } else {
             metrics::counter!("stoa_hls_playlists_total").increment(1);
-            registry.record_relayed_viewer(&stream.into(), asked.viewer_hash());
+            if is_from_viewer(asked) {
+                registry.record_relayed_viewer(&stream.into(), asked.viewer_hash());
+            }
             let is_reload = request.query.blocking_reload.is_some();
             let cache_control = if is_reload { CACHE_ASKED } else { CACHE_LATEST };
             let playlist = with_query(&relayed.body, &request.query.propagated);
@@ -240,7 +278,7 @@ impl Hls {
         if let Some(cache) = caches.get(stream) {
             return Ok(Arc::clone(cache));
         }
-        if caches.len() >= STREAMS_MAX {
+        if caches.len() >= self.shared.registry.streams_max() {
             metrics::counter!("stoa_live_remote_streams_refused_total").increment(1);
             return Err(StreamError::Full);
         }
@@ -300,8 +338,8 @@ impl RelayRequest<'_> {
     }
 }
 
-pub(super) fn is_from_node(asked: &StreamRequest) -> bool {
-    asked.parts.extensions.get::<FromNode>().is_some()
+pub(super) fn is_from_viewer(asked: &StreamRequest) -> bool {
+    asked.parts.extensions.get::<Requester>().is_none()
 }
 
 /// A relayed playlist with a viewer's query behind every name.

@@ -17,7 +17,7 @@ use platform_http::files::FileResponse;
 use proto::error::ErrorCode;
 use tokio::time::timeout;
 
-use super::{Hls, StreamSegmenter, relay::is_from_node};
+use super::{Hls, StreamSegmenter, relay::is_from_viewer};
 use crate::{
     Error,
     registry::StreamError,
@@ -223,13 +223,13 @@ fn open(
 }
 
 fn count_viewer(hls: &Hls, stream: &str, asked: &StreamRequest) {
-    if !is_from_node(asked) {
+    if is_from_viewer(asked) {
         hls.shared.registry.record_hls_viewer(&stream.into(), asked.viewer_hash());
     }
 }
 
 fn count_bytes(hls: &Hls, stream: &str, asked: &StreamRequest, file: &FileResponse) {
-    if !is_from_node(asked) {
+    if is_from_viewer(asked) {
         hls.shared.registry.record_hls_bytes(stream, file.response.body().len());
     }
 }

@@ -45,6 +45,9 @@ impl StreamRegistry {
     }
 
     async fn admit(&self, visit: &AccessRequest<'_>) -> Result<Publisher, StreamError> {
+        if self.shared.config.is_edge {
+            return Err(StreamError::Refused("this is an edge: publish to a node".to_owned()));
+        }
         let requested = self.authorized_stream(visit)?;
         self.check_publisher_ban(&requested)?;
 
@@ -87,7 +90,7 @@ impl StreamRegistry {
         *self.shared.access.write() = Arc::new(access);
     }
 
-    fn access(&self) -> Arc<StreamAccess> {
+    pub(super) fn access(&self) -> Arc<StreamAccess> {
         Arc::clone(&self.shared.access.read())
     }
 
@@ -122,8 +125,11 @@ impl StreamRegistry {
     /// The check of the access rules, with which every admission begins.
     ///
     /// # Errors
-    /// [`StreamError::Denied`].
+    /// [`StreamError::Denied`], or [`StreamError::NoUpstream`].
     pub fn check(&self, visit: &AccessRequest<'_>) -> Result<(), StreamError> {
+        if self.is_cut_off() {
+            return Err(StreamError::NoUpstream);
+        }
         self.access().check(visit, unix_s()).map_err(|denied| {
             metrics::counter!("stoa_live_denied_total").increment(1);
             tracing::debug!(stream = visit.stream, %denied, "access denied");

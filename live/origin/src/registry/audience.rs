@@ -43,8 +43,8 @@ impl AddAssign for ViewerCounts {
     }
 }
 
-/// The viewers that one stream has on this node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The viewers that one stream has on this node and at its edges.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AudienceSample {
     /// The stream.
     pub stream: StreamName,
@@ -123,13 +123,15 @@ impl Stream {
 }
 
 impl StreamRegistry {
-    /// The streams that are watched on this node, by name. Each call begins the next sample, so
-    /// there can be only one caller.
+    /// The streams that are watched on this node or at its edges, by name. Each call begins the
+    /// next sample, so there can be only one caller.
     #[must_use]
     pub fn sample_audiences(&self) -> Vec<AudienceSample> {
         let now = self.shared.clock.now();
         let samples = self.all_streams().into_iter().map(|stream| stream.sample(now));
-        samples.filter(|sample| sample.viewers.total() > 0 || sample.bytes != [0; 4]).collect()
+        let own = samples.filter(|sample| sample.viewers.total() > 0 || sample.bytes != [0; 4]);
+        let own = own.collect();
+        self.shared.edge_audiences.write().sample_with(own)
     }
 
     /// Counts a segment or a part that was served to an HLS viewer.
@@ -152,10 +154,11 @@ impl StreamRegistry {
         all
     }
 
-    /// The viewers of a stream on all nodes.
+    /// The viewers of a stream on all nodes and edges.
     #[must_use]
     pub fn cluster_viewers(&self, name: &str) -> ViewerCounts {
         let mut counts = self.shared.remote_viewers.read().get(name).copied().unwrap_or_default();
+        counts += self.shared.edge_audiences.read().viewers(name);
         let stream = self.shared.streams.read().get(name).cloned();
         if let Some(stream) = stream {
             counts += stream.viewer_counts(self.shared.clock.now());

@@ -8,11 +8,12 @@ use std::{
 use live_core::{failover::public_name, url_signing::Network};
 use parking_lot::RwLock;
 use proto::id::StreamName;
+use serde::{Deserialize, Serialize};
 
-use super::{Eviction, StreamError, StreamRegistry};
+use super::{Eviction, Moderation, StreamError, StreamRegistry};
 
 /// What viewers are disconnected and banned by.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ViewerId {
     /// The label in the back end's answer.
     Label(String),
@@ -21,7 +22,7 @@ pub enum ViewerId {
 }
 
 /// The subject of a ban.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Banned {
     /// The stream.
     pub stream: StreamName,
@@ -54,6 +55,13 @@ impl ViewerId {
 }
 
 impl BanIndex {
+    fn contains(&self, Banned { stream, viewer }: &Banned) -> bool {
+        match viewer {
+            Some(viewer) => self.viewers.get(stream).is_some_and(|all| all.contains(viewer)),
+            None => self.streams.contains(stream),
+        }
+    }
+
     fn insert(&mut self, Banned { stream, viewer }: Banned) {
         match viewer {
             Some(viewer) => self.viewers.entry(stream).or_default().insert(viewer),
@@ -88,11 +96,13 @@ impl StreamRegistry {
     pub fn ban(&self, banned: &Banned) {
         self.shared.admission.bans.update(|index| index.insert(banned.clone()));
         self.enforce(banned);
+        self.notify_edges(Moderation::Banned(banned.clone()));
     }
 
     /// Ends a ban.
     pub fn lift_ban(&self, banned: &Banned) {
         self.shared.admission.bans.update(|index| index.remove(banned));
+        self.notify_edges(Moderation::Lifted(banned.clone()));
     }
 
     /// Replaces all bans, and disconnects whom they name.
@@ -100,8 +110,22 @@ impl StreamRegistry {
         let mut all = BanIndex::default();
         bans.iter().for_each(|banned| all.insert(banned.clone()));
 
-        self.shared.admission.bans.update(|index| *index = all);
-        bans.iter().for_each(|banned| self.enforce(banned));
+        self.shared.admission.bans.update(|index| std::mem::swap(index, &mut all));
+        // Enforcing passes over a stream's viewers, and an edge gets all bans with each new link.
+        let before = all;
+        bans.iter().filter(|it| !before.contains(it)).for_each(|banned| self.enforce(banned));
+        self.notify_edges(Moderation::BansReplaced);
+    }
+
+    /// All bans of viewers.
+    #[must_use]
+    pub fn viewer_bans(&self) -> Vec<Banned> {
+        let mut bans = Vec::new();
+        for (stream, viewers) in &self.shared.admission.bans.index.read().viewers {
+            let ban = |viewer| Banned { stream: stream.clone(), viewer: Some(viewer) };
+            bans.extend(viewers.iter().cloned().map(ban));
+        }
+        bans
     }
 
     fn enforce(&self, Banned { stream, viewer }: &Banned) {

@@ -9,13 +9,16 @@
 //! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
 //! `bans`; `failover` inputs and switchers; `eviction` and `seats` disconnecting publishers and
 //! viewers; `events` what publishers do; `audience` viewers by protocol, of all nodes;
-//! `legacy_audio` G.711, MP3 and MP2 to AAC.
+//! `legacy_audio` G.711, MP3 and MP2 to AAC; `edges` what edges get, and `edge_audiences` their
+//! viewers.
 
 mod access;
 mod admission;
 mod audience;
 mod bans;
 mod claims;
+mod edge_audiences;
+mod edges;
 mod events;
 mod eviction;
 mod failover;
@@ -44,12 +47,13 @@ use live_core::{
     media::{AudioCodec, VideoCodec},
     url_signing::{AccessDenied, StreamAccess, is_name},
 };
-use parking_lot::RwLock;
-use proto::id::StreamName;
+use parking_lot::{Mutex, RwLock};
+use proto::{id::StreamName, time::Instant};
 use tokio::sync::{broadcast, watch};
 
 use self::{
     admission::Admission,
+    edge_audiences::EdgeAudiences,
     events::EventQueue,
     remote_streams::{PullPermit, RemoteStreams},
     stream::Stream,
@@ -60,6 +64,8 @@ pub use self::{
     audience::{AudienceSample, ViewerCounts},
     bans::{Banned, ViewerId},
     claims::{Claim, RemotePublishers},
+    edge_audiences::EdgeAudience,
+    edges::Moderation,
     events::{PublisherChange, PublisherEvent, PublisherEvents, PublisherSource, PublisherStatus},
     eviction::Eviction,
     legacy_audio::AAC_TRANSCODERS_MAX,
@@ -72,6 +78,10 @@ use crate::{clock::Clock, supervisor::TranscoderPool};
 
 /// Most faults that wait for a subscriber; beyond it the subscriber misses the oldest.
 const FAULTS_MAX: usize = 1_024;
+/// Most bans and disconnections that wait for an edge; beyond it the edge gets all bans again.
+const MODERATIONS_MAX: usize = 1_024;
+/// Least time between two passes over all streams for expired ones, while there is room.
+const SWEEP_GAP_MIN: Duration = Duration::from_secs(1);
 
 /// Configuration of the registry.
 #[derive(Clone, Debug)]
@@ -80,12 +90,12 @@ pub struct Config {
     pub access: StreamAccess,
     /// How much of a stream is written to viewers at once: half of it is added to their latency.
     pub flush_every: Duration,
-    /// Most streams, those with a reserved name included.
+    /// Most streams, copies and those with a reserved name included.
     pub streams_max: usize,
     /// Most viewers of all streams together.
     pub viewers_max: usize,
-    /// Most streams that are fetched from other nodes at once.
-    pub copies_max: usize,
+    /// Whether it has only copies, and refuses publishers.
+    pub is_edge: bool,
     /// An RTMP or WebSocket client that accepts no byte for this long is disconnected.
     pub write_timeout: Duration,
     /// An HLS viewer without a request for this long, or up to twice as long, has left.
@@ -97,14 +107,14 @@ pub struct Config {
 }
 
 impl Default for Config {
-    /// All access denied; 100 ms; 10 000 streams; 20 000 viewers; 500 copies.
+    /// All access denied; 100 ms; 10 000 streams; 20 000 viewers.
     fn default() -> Self {
         Self {
             access: StreamAccess::default(),
             flush_every: Duration::from_millis(100),
             streams_max: 10_000,
             viewers_max: 20_000,
-            copies_max: 500,
+            is_edge: false,
             write_timeout: Duration::from_secs(10),
             hls_viewer_timeout: Duration::from_secs(10),
             key_digest: str::to_owned,
@@ -143,6 +153,9 @@ pub enum StreamError {
     /// The back end that must approve does not answer.
     #[error("the back end that must approve this does not answer")]
     Unanswered,
+    /// This is an edge that reaches no upstream, and so knows neither streams nor bans.
+    #[error("this edge reaches none of its upstreams")]
+    NoUpstream,
 }
 
 /// All streams of a node. Cheap to clone.
@@ -159,6 +172,8 @@ struct RegistryInner {
     clock: Clock,
     failovers: failover::Failovers,
     streams: RwLock<BTreeMap<StreamName, Arc<Stream>>>,
+    /// When expired streams were last removed.
+    swept_at: Mutex<Option<Instant>>,
     viewers: AtomicUsize,
     /// Digests of stream keys: secrets that stand for a name and its signature.
     keys: RwLock<BTreeMap<String, StreamName>>,
@@ -168,6 +183,12 @@ struct RegistryInner {
     events: Arc<EventQueue>,
     /// The viewers of all other nodes together.
     remote_viewers: RwLock<BTreeMap<StreamName, ViewerCounts>>,
+    edge_audiences: RwLock<EdgeAudiences>,
+    moderations: broadcast::Sender<Moderation>,
+    /// Notifies of `changes`, and of changes among the streams of other nodes.
+    playable_changes: watch::Sender<()>,
+    /// See [`StreamError::NoUpstream`].
+    is_cut_off: AtomicBool,
     remote: RwLock<RemoteStreams>,
     remote_publishers: OnceLock<Arc<dyn RemotePublishers>>,
     /// The node is being removed from its cluster, and takes no publishers.
@@ -197,20 +218,25 @@ impl StreamRegistry {
     /// A registry without streams.
     #[must_use]
     pub fn new(mut config: Config) -> Self {
-        let remote = RwLock::new(RemoteStreams::new(config.copies_max));
+        let remote = RwLock::new(RemoteStreams::new(config.streams_max));
         let shared = RegistryInner {
             admission: Admission::new(&config.access),
             access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
+            is_cut_off: AtomicBool::new(config.is_edge),
             config,
             clock: Clock::start(),
             failovers: failover::Failovers::default(),
             streams: RwLock::default(),
+            swept_at: Mutex::default(),
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
             changes: watch::Sender::new(0),
             faults: broadcast::Sender::new(FAULTS_MAX),
             events: Arc::default(),
             remote_viewers: RwLock::default(),
+            edge_audiences: RwLock::default(),
+            moderations: broadcast::Sender::new(MODERATIONS_MAX),
+            playable_changes: watch::Sender::new(()),
             remote,
             remote_publishers: OnceLock::new(),
             is_leaving: AtomicBool::new(false),
@@ -226,6 +252,7 @@ impl StreamRegistry {
 
     fn notify_change(&self) {
         self.shared.changes.send_modify(|count| *count = count.wrapping_add(1));
+        self.shared.playable_changes.send_replace(());
     }
 
     /// Which of a stream's publishers sends it to this node now, counted from its first; `None`:
@@ -295,7 +322,11 @@ impl StreamRegistry {
         name: &StreamName,
     ) -> Result<Arc<Stream>, StreamError> {
         let now = self.shared.clock.now();
-        streams.retain(|_, stream| !stream.is_expired(now));
+        let is_due = self.shared.swept_at.lock().is_none_or(|at| now.since(at) >= SWEEP_GAP_MIN);
+        if is_due || streams.len() >= self.shared.config.streams_max {
+            self.sweep(streams);
+        }
+
         if streams.len() >= self.shared.config.streams_max {
             metrics::counter!("stoa_live_streams_refused_total").increment(1);
             return Err(StreamError::Full);
@@ -306,6 +337,17 @@ impl StreamRegistry {
         let stream = Arc::new(Stream::new(name.clone(), log, hls_viewers, events));
         streams.insert(name.clone(), Arc::clone(&stream));
         Ok(stream)
+    }
+
+    /// Frees the streams that have expired. Each new stream does that too.
+    pub fn forget_expired(&self) {
+        self.sweep(&mut self.shared.streams.write());
+    }
+
+    fn sweep(&self, streams: &mut BTreeMap<StreamName, Arc<Stream>>) {
+        let now = self.shared.clock.now();
+        streams.retain(|_, stream| !stream.is_expired(now));
+        *self.shared.swept_at.lock() = Some(now);
     }
 
     fn publisher(
@@ -437,6 +479,16 @@ impl StreamRegistry {
         let streams = self.shared.streams.read();
         let public = streams.values().filter(|stream| Input::split(stream.name.as_str()).is_none());
         public.map(|stream| stream.info(now)).collect()
+    }
+
+    /// See [`Config::streams_max`].
+    pub(crate) fn streams_max(&self) -> usize {
+        self.shared.config.streams_max
+    }
+
+    /// See [`Config::viewers_max`].
+    pub(crate) fn viewers_max(&self) -> usize {
+        self.shared.config.viewers_max
     }
 
     /// See [`Config::write_timeout`].

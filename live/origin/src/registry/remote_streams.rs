@@ -3,18 +3,23 @@
 //! A stream requested by a local viewer is pulled once and shared by all local viewers. The copy is
 //! invisible to recorders, pushes and other nodes: the stream's origin node serves those.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use proto::{
     id::{NodeId, StreamName},
     time::Instant,
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
 
 use super::{Publisher, StreamError, StreamRegistry, stream::Stream};
 
-/// Streams that are wanted and whose fetching has not begun.
-const FETCHES_MAX: usize = 64;
 /// How long a stream's node is remembered after its last announcement: as long as that node waits
 /// for the publisher and then keeps the stream's HLS.
 const FORMER_FOR: Duration = Duration::from_secs(67);
@@ -37,30 +42,38 @@ pub(super) struct RemoteStreams {
     /// Streams that are announced no more: by which node last, and until when.
     former: BTreeMap<StreamName, (NodeId, Instant)>,
     fetches: Option<mpsc::Sender<RemotePull>>,
-    places: Arc<Semaphore>,
+    copies: Arc<AtomicUsize>,
+    copies_max: usize,
 }
 
 /// A permit for one pulled copy; released on drop.
 pub(super) struct PullPermit {
-    _permit: OwnedSemaphorePermit,
+    copies: Arc<AtomicUsize>,
 }
 
 impl RemoteStreams {
     /// Starts with no known remote streams.
     pub(super) fn new(copies_max: usize) -> Self {
-        let places = Arc::new(Semaphore::new(copies_max));
-        Self { streams: BTreeMap::new(), former: BTreeMap::new(), fetches: None, places }
+        Self {
+            streams: BTreeMap::new(),
+            former: BTreeMap::new(),
+            fetches: None,
+            copies: Arc::default(),
+            copies_max,
+        }
     }
 
     fn acquire_permit(&self) -> Option<PullPermit> {
-        let permit = Arc::clone(&self.places).try_acquire_owned().ok()?;
+        let one_more = |copies| (copies < self.copies_max).then_some(copies + 1);
+        self.copies.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
         metrics::gauge!("stoa_live_remote_streams").increment(1.0);
-        Some(PullPermit { _permit: permit })
+        Some(PullPermit { copies: Arc::clone(&self.copies) })
     }
 }
 
 impl Drop for PullPermit {
     fn drop(&mut self) {
+        self.copies.fetch_sub(1, Ordering::Relaxed);
         metrics::gauge!("stoa_live_remote_streams").decrement(1.0);
     }
 }
@@ -69,9 +82,14 @@ impl StreamRegistry {
     /// Subscribes to pulls of remote streams that local viewers request from now on.
     #[must_use]
     pub fn remote_pulls(&self) -> mpsc::Receiver<RemotePull> {
-        let (sender, fetches) = mpsc::channel(FETCHES_MAX);
+        let (sender, fetches) = mpsc::channel(self.streams_max().max(1));
         self.shared.remote.write().fetches = Some(sender);
         fetches
+    }
+
+    /// Sets how many streams are pulled at once. Those that are being pulled stay.
+    pub fn set_copies_max(&self, copies_max: usize) {
+        self.shared.remote.write().copies_max = copies_max;
     }
 
     /// Sets which streams other nodes have, and where.
@@ -88,6 +106,7 @@ impl StreamRegistry {
                 former.insert(name, (node, now));
             }
         }
+        self.shared.playable_changes.send_replace(());
     }
 
     /// The other node that announces a stream.

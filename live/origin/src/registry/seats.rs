@@ -12,7 +12,7 @@ use live_core::url_signing::Network;
 use proto::{id::StreamName, time::Instant};
 use tokio::{sync::Notify, time::timeout};
 
-use super::{Grant, StreamRegistry, ViewerId};
+use super::{Grant, Moderation, StreamRegistry, ViewerId};
 
 /// The viewers of one node, by stream and number.
 #[derive(Default)]
@@ -66,6 +66,7 @@ impl StreamRegistry {
     pub fn disconnect_viewers(&self, stream: &StreamName, viewer: Option<&ViewerId>) {
         self.shared.admission.hls_answers.lock().forget(stream, viewer);
         self.evict_viewers(stream, viewer);
+        self.notify_edges(Moderation::Disconnected(stream.clone(), viewer.cloned()));
     }
 
     /// Ends the connections of some viewers of a stream, or of all for `None`.

@@ -75,6 +75,8 @@ pub(super) struct Stream {
     /// Whether its newest publisher brings it from another node.
     pub(super) is_copy: AtomicBool,
     pub(super) viewers: AtomicUsize,
+    /// The edges that pull it.
+    pub(super) edges: AtomicUsize,
     /// Viewers without a connection: they ask for playlists.
     pub(super) hls_viewers: Mutex<ViewerEstimate>,
     /// Its viewers by protocol, and their bytes.
@@ -103,6 +105,7 @@ impl Stream {
             claimed_at_ms: AtomicU64::new(0),
             is_copy: AtomicBool::new(false),
             viewers: AtomicUsize::new(0),
+            edges: AtomicUsize::new(0),
             hls_viewers: Mutex::new(hls_viewers),
             audience: AudienceMeter::default(),
             faults: Mutex::default(),
@@ -167,7 +170,9 @@ impl Stream {
     pub(super) fn is_watched(&self, now: Instant) -> bool {
         // The switcher of a failover reads its inputs for the viewers of the stream.
         let is_switched = || Input::split(self.name.as_str()).is_some();
-        self.count(now) > 0 || (self.frames.receiver_count() > 0 && is_switched())
+        self.count(now) > 0
+            || self.edges.load(Ordering::Relaxed) > 0
+            || (self.frames.receiver_count() > 0 && is_switched())
     }
 
     pub(super) fn hls_viewers(&self) -> MutexGuard<'_, ViewerEstimate> {

@@ -324,7 +324,8 @@ async fn who_watches_a_stream_whose_node_dies_goes_on_with_the_next_that_has_it(
 
 #[test]
 fn a_node_fetches_so_many_streams_and_no_more() {
-    let registry = StreamRegistry::new(Config { copies_max: 1, ..Config::default() });
+    let registry = StreamRegistry::new(Config::default());
+    registry.set_copies_max(1);
     let mut fetches = registry.remote_pulls();
     let other = StreamName::from("other");
     registry.set_remote_streams(BTreeMap::from([(show(), NodeId(2)), (other.clone(), NodeId(2))]));

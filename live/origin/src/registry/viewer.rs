@@ -22,6 +22,8 @@ pub(super) enum ReaderKind {
     Watch,
     /// Serves viewers that are counted separately.
     Serve,
+    /// Sends it to an edge, which keeps a copy alive as a viewer does.
+    Edge,
     /// Work done once for each stream, such as recording or forwarding. Only on its origin node.
     Keep,
 }
@@ -193,6 +195,9 @@ pub struct FrameReader {
 
 impl FrameReader {
     pub(super) fn new(registry: StreamRegistry, stream: Arc<Stream>, purpose: ReaderKind) -> Self {
+        if purpose == ReaderKind::Edge {
+            stream.edges.fetch_add(1, Ordering::Relaxed);
+        }
         let news = stream.frames.subscribe();
         Self { registry, stream, tail: UnitReader::default(), news, purpose }
     }
@@ -200,17 +205,39 @@ impl FrameReader {
     /// Waits for something new; `None`: the stream has ended. Nothing is lost when the returned
     /// future is dropped.
     pub async fn next(&mut self) -> Option<NewUnits> {
+        self.next_or_end(true).await
+    }
+
+    /// As [`Self::next`], but it does not wait for a publisher that was interrupted.
+    pub async fn next_while_published(&mut self) -> Option<NewUnits> {
+        self.next_or_end(false).await
+    }
+
+    async fn next_or_end(&mut self, awaits_publisher: bool) -> Option<NewUnits> {
         loop {
             self.news.mark_unchanged();
             if self.purpose.excludes(&self.stream) {
                 return None;
             }
+            // Asked first, so that a publisher's last frames are read.
+            let is_over = !awaits_publisher && !self.stream.is_published();
             let now = self.registry.shared.clock.now();
             let fresh = self.stream.log.read().follow(now, &mut self.tail)?;
             if !fresh.is_empty() {
                 return Some(fresh);
             }
+            if is_over {
+                return None;
+            }
             let _ = timeout(BROKEN_FOR_MAX, self.news.changed()).await;
+        }
+    }
+}
+
+impl Drop for FrameReader {
+    fn drop(&mut self) {
+        if self.purpose == ReaderKind::Edge {
+            self.stream.edges.fetch_sub(1, Ordering::Relaxed);
         }
     }
 }

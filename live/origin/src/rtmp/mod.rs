@@ -12,5 +12,5 @@ mod transport;
 pub use self::{
     play::{PlayError, Player},
     push::{Push, PushGuard, PushState, Pusher},
-    server::{CONNECTIONS_MAX, RtmpServer},
+    server::RtmpServer,
 };

@@ -15,9 +15,9 @@ use tokio_rustls::TlsAcceptor;
 use super::{connection, connection_limit::ConnectionLimit};
 use crate::StreamRegistry;
 
-/// Connections at once: the registry's viewers and publishers, and some that are still saying what
-/// they want.
-pub const CONNECTIONS_MAX: usize = 25_000;
+/// Connections besides the registry's viewers and publishers, which are still saying what they
+/// want.
+const HANDSHAKES_MAX: usize = 5_000;
 /// Before the next try when no connection can be taken: most often there are no more file
 /// descriptors.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
@@ -36,10 +36,11 @@ impl RtmpServer {
     /// Allows `per_address_max` connections from one address; 0: any number.
     #[must_use]
     pub fn new(registry: StreamRegistry, per_address_max: usize) -> Self {
+        let connections_max = registry.viewers_max() + registry.streams_max() + HANDSHAKES_MAX;
         Self {
             registry,
             per_address: Arc::new(ConnectionLimit::new(per_address_max)),
-            permits: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            permits: Arc::new(Semaphore::new(connections_max)),
         }
     }
 

@@ -14,7 +14,8 @@ use tokio::{
     time::timeout,
 };
 
-/// Most requests to other nodes at once; further ones wait. It is half the streams of a link.
+/// Most requests to other nodes at once; further ones wait. A link to a node of release
+/// 0.2 carries twice as many streams.
 const REQUESTS_MAX: usize = 512;
 /// Longer than an origin lets any request wait.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);

@@ -21,7 +21,11 @@ use live_origin::{
     registry::{RemotePull, StreamError},
 };
 use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
-use proto::id::{NodeId, StreamName};
+use platform_log::LogClient;
+use proto::{
+    id::{NodeId, StreamName},
+    level::Level,
+};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{mpsc, watch},
@@ -32,13 +36,19 @@ use self::{
     claims::{Announcements, ClaimClient},
     hls_relay::HlsClient,
 };
+use crate::announcement;
 
 /// The nodes' channel for this.
 const LIVE: Channel = Channel::LiveStreams;
-/// Most streams announced: as many names as fit into a message at their longest.
-const ANNOUNCED_MAX: usize = 8_000;
+/// Most streams pulled from other nodes. All may be on one link, whose other users need streams
+/// too.
+const COPIES_MAX: usize = 12_000;
+/// The same while the cluster may have nodes of release 0.2, whose links carry 1024 streams.
+const RELEASED_COPIES_MAX: usize = 500;
 /// A message may be lost, so everything is announced again this often.
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(10);
+/// A node without streams repeats that for this long only, so that an idle cluster is quiet.
+const EMPTY_REPEATED_FOR: Duration = Duration::from_secs(60);
 /// Between two messages: streams may come and go by hundreds.
 const ANNOUNCE_GAP_MIN: Duration = Duration::from_millis(100);
 /// Interval for checking whether an interrupted stream continues on another node.
@@ -76,12 +86,24 @@ pub(crate) fn start(mesh: &Mesh, registry: &StreamRegistry, hls: &Hls) {
     tokio::spawn(hls_relay::serve(mesh.incoming_streams(Channel::HlsRelay), hls.clone()));
 }
 
+/// Keeps the pulls of this node within what the links to the others carry.
+pub(crate) fn limit_copies(log: &LogClient, registry: &StreamRegistry) {
+    registry.set_copies_max(RELEASED_COPIES_MAX);
+    let log = log.clone();
+    let registry = registry.clone();
+    tokio::spawn(async move {
+        log.until_level(Level::STORE).await;
+        registry.set_copies_max(COPIES_MAX);
+    });
+}
+
 /// Announces this node's streams to the others.
 async fn announce(mesh: Mesh, registry: StreamRegistry) {
     let (mut changes, mut peers) = (registry.changes(), mesh.peers());
     let mut again = interval(ANNOUNCE_EVERY);
     again.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut reported = (Peers::new(), Vec::new());
+    let mut changed_at = Instant::now();
     loop {
         let is_due = tokio::select! {
             changed = changes.changed() => if changed.is_err() { return } else { false },
@@ -89,7 +111,13 @@ async fn announce(mesh: Mesh, registry: StreamRegistry) {
             _ = again.tick() => true,
         };
         let now = (peers.borrow_and_update().clone(), announced_streams(&registry));
-        if is_due || now != reported {
+        let has_changed = now != reported;
+        if has_changed {
+            changed_at = Instant::now();
+        }
+
+        let is_known = now.1.is_empty() && changed_at.elapsed() > EMPTY_REPEATED_FOR;
+        if has_changed || (is_due && !is_known) {
             reported = now;
             send(&mesh, &reported.0, &reported.1);
         }
@@ -99,10 +127,9 @@ async fn announce(mesh: Mesh, registry: StreamRegistry) {
 
 fn announced_streams(registry: &StreamRegistry) -> Vec<StreamName> {
     let mut streams = registry.published();
-    if let Some(more) = streams.len().checked_sub(ANNOUNCED_MAX).filter(|more| *more > 0) {
-        metrics::counter!("stoa_live_streams_unannounced_total").increment(more as u64);
-        streams.truncate(ANNOUNCED_MAX);
-    }
+    let count = announcement::fitting(&streams);
+    let unannounced = streams.drain(count..).len();
+    metrics::counter!("stoa_live_streams_unannounced_total").increment(unannounced as u64);
     streams
 }
 
@@ -181,20 +208,12 @@ async fn serve(mut lines: mpsc::Receiver<(NodeId, NodeStream)>, registry: Stream
 /// Sends one stream until it ends, or is not sent to this node any more.
 async fn send_stream(registry: &StreamRegistry, mut line: NodeStream) -> Result<(), LinkError> {
     let Some(stream) = line.receive::<StreamName>().await? else { return Ok(()) };
-    let mut changes = registry.changes();
     if registry.publisher_of(&stream).is_some()
         && let Ok(mut follower) = registry.follow_as(&stream)
     {
-        loop {
-            tokio::select! {
-                biased;
-                fresh = follower.next() => match fresh {
-                    Some(fresh) => line.send(&StreamMessage::Fresh(fresh)).await?,
-                    None => break,
-                },
-                // An interrupted publisher may reconnect to another node, so do not wait here.
-                _ = changes.changed() => if registry.publisher_of(&stream).is_none() { break },
-            }
+        // An interrupted publisher may reconnect to another node, so do not wait for it here.
+        while let Some(fresh) = follower.next_while_published().await {
+            line.send(&StreamMessage::Fresh(fresh)).await?;
         }
     }
     if registry.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {

@@ -24,6 +24,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
 use self::history::History;
+use crate::announcement;
 
 /// Each sample stands for one second of its viewers' time.
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
@@ -31,8 +32,6 @@ const SAMPLE_EVERY: Duration = Duration::from_secs(1);
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(5);
 /// A share that is not announced again within this time is gone: the word of that was lost.
 const SHARE_LASTS: Duration = Duration::from_secs(16);
-/// Most streams of an announcement: as many as fit into a message at their longest.
-const ANNOUNCED_MAX: usize = 6_500;
 
 /// The streams that are watched on one node.
 type Share = Vec<(StreamName, ViewerCounts)>;
@@ -66,10 +65,10 @@ pub(crate) async fn count(
 /// Of too many streams, those with the most viewers.
 fn share_of(samples: &[AudienceSample]) -> Share {
     let mut share: Share = samples.iter().map(|it| (it.stream.clone(), it.viewers)).collect();
-    if let Some(more) = share.len().checked_sub(ANNOUNCED_MAX).filter(|more| *more > 0) {
-        metrics::counter!("stoa_live_audiences_unannounced_total").increment(more as u64);
+    if announcement::fitting(&share) < share.len() {
         share.sort_by_key(|(_, viewers)| Reverse(viewers.total()));
-        share.truncate(ANNOUNCED_MAX);
+        let unannounced = share.drain(announcement::fitting(&share)..).len();
+        metrics::counter!("stoa_live_audiences_unannounced_total").increment(unannounced as u64);
     }
     share
 }

@@ -234,7 +234,9 @@ pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
         StreamError::Busy => (ErrorCode::StreamBusy, Retry::Never),
         StreamError::NotFound => (ErrorCode::StreamNotFound, Retry::Never),
         StreamError::Ended => (ErrorCode::StreamEnded, Retry::Never),
-        StreamError::Full => (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER)),
+        StreamError::Full | StreamError::NoUpstream => {
+            (ErrorCode::NodeOverloaded, Retry::After(FULL_RETRY_AFTER))
+        }
         StreamError::Refused(_) => (ErrorCode::CallbackRefused, Retry::Never),
         StreamError::Unanswered => (ErrorCode::CallbackUnavailable, Retry::After(FULL_RETRY_AFTER)),
     };

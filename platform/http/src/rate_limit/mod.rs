@@ -194,7 +194,9 @@ pub struct RequestLimiter {
 }
 
 impl RequestLimiter {
-    pub(crate) fn new(limits: Limits) -> Self {
+    /// A limiter that has counted nothing.
+    #[must_use]
+    pub fn new(limits: Limits) -> Self {
         Self {
             limits: Reloadable::new(limits),
             sockets: Arc::default(),

@@ -12,6 +12,7 @@ use futures_util::future::BoxFuture;
 use live_core::url_signing::{AccessRequest, Action, Network, StreamAccess};
 use parking_lot::Mutex;
 use proto::id::StreamName;
+use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Semaphore, watch},
     time::timeout,
@@ -38,7 +39,7 @@ pub trait BackEnd: Send + Sync {
 }
 
 /// The outcome of a question to the back end.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Verdict {
     /// It allows the request, on these terms.
     Allowed(Grant),
@@ -51,7 +52,7 @@ pub enum Verdict {
 }
 
 /// The terms on which a back end allows a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
     /// The stream to publish or play, in place of the requested one.
     pub stream: Option<StreamName>,
@@ -111,7 +112,7 @@ impl Admission {
         }
     }
 
-    async fn ask(
+    pub(super) async fn ask(
         &self,
         back_end: &dyn BackEnd,
         request: &AccessRequest<'_>,

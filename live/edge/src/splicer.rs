@@ -1,0 +1,157 @@
+//! Continues a stream from another upstream, without a repeated frame or a jump in time.
+//!
+//! Each upstream has a timeline of its own, and begins with its newest key frame. If that is the
+//! key frame that viewers got last, it tells the offset between the timelines, and the frames that
+//! they already have are dropped. Any other key frame follows directly on their latest frame,
+//! because players stall at a gap.
+
+use bytes::Bytes;
+use live_core::{
+    gop_cache::NewUnits,
+    media::{Frame, Time, Unit},
+};
+use proto::media::MediaKind;
+
+/// The length of the frame before a cut, in microseconds: a 25th of a second.
+const FRAME_US: u64 = 40_000;
+
+/// Puts the frames of successive upstreams on one timeline.
+#[derive(Debug, Default)]
+pub struct Splicer {
+    /// One moment on the upstream's timeline, and on ours; `None` before its first frame.
+    anchor: Option<(Time, Time)>,
+    /// The latest key frame of the video, and our time for it.
+    key_frame: Option<(Bytes, Time)>,
+    video: Track,
+    audio: Track,
+    opus: Track,
+}
+
+#[derive(Debug, Default)]
+struct Track {
+    /// Our time for its latest frame.
+    latest: Option<Time>,
+    /// The upstream has sent nothing later than that yet.
+    is_repeating: bool,
+}
+
+impl Splicer {
+    /// What follows comes from a new connection.
+    pub fn reconnect(&mut self) {
+        self.anchor = None;
+        for track in [&mut self.video, &mut self.audio, &mut self.opus] {
+            track.is_repeating = track.latest.is_some();
+        }
+    }
+
+    /// Moves frames to our timeline, and removes those that were passed on before.
+    pub fn splice(&mut self, NewUnits { units, opus }: &mut NewUnits) {
+        units.retain_mut(|unit| match unit {
+            Unit::Frame(frame) => self.admit(frame),
+            Unit::Data(_) => !self.is_repeating(),
+            Unit::Video(_) | Unit::Audio(_) => true,
+        });
+        opus.retain_mut(|frame| self.anchor.is_some_and(|anchor| self.opus.admit(frame, anchor)));
+    }
+
+    fn admit(&mut self, frame: &mut Frame) -> bool {
+        let anchor = self.anchor.unwrap_or_else(|| (frame.dts, self.time_of_first(frame)));
+        self.anchor = Some(anchor);
+        if frame.kind == MediaKind::Audio {
+            return self.audio.admit(frame, anchor);
+        }
+
+        let is_new = self.video.admit(frame, anchor);
+        if is_new && frame.keyframe {
+            self.key_frame = Some((frame.data.clone(), frame.dts));
+        }
+        is_new
+    }
+
+    fn time_of_first(&self, frame: &Frame) -> Time {
+        match (&self.key_frame, self.video.latest.max(self.audio.latest)) {
+            (Some((data, at)), _) if frame.keyframe && *data == frame.data => *at,
+            (_, Some(latest)) => Time(latest.0.saturating_add(FRAME_US)),
+            (_, None) => frame.dts,
+        }
+    }
+
+    /// Whether no track has got beyond what was passed on before.
+    fn is_repeating(&self) -> bool {
+        let tracks = [&self.video, &self.audio];
+        tracks.iter().any(|track| track.is_repeating)
+            && tracks.iter().all(|track| track.is_repeating || track.latest.is_none())
+    }
+}
+
+impl Track {
+    fn admit(&mut self, frame: &mut Frame, (theirs, ours): (Time, Time)) -> bool {
+        let moved = |at: Time| Time(at.0.saturating_add(ours.0).saturating_sub(theirs.0));
+        frame.dts = moved(frame.dts);
+        frame.pts = moved(frame.pts);
+
+        self.is_repeating &= Some(frame.dts) <= self.latest;
+        if !self.is_repeating {
+            self.latest = Some(frame.dts);
+        }
+        !self.is_repeating
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Splices units written as `NAME@MILLISECONDS`. A name begins with `K` for a key frame, `p`
+    /// for another picture, and `a` for audio. A name without a time is a cue point.
+    fn splice(splicer: &mut Splicer, script: &'static str) -> String {
+        let parse = |word: &'static str| {
+            let Some((name, ms)) = word.split_once('@') else { return Unit::Data(word.into()) };
+            let kind = if name.starts_with('a') { MediaKind::Audio } else { MediaKind::Video };
+            let dts = Time::from_ms(ms.parse().unwrap());
+            let keyframe = !name.starts_with('p');
+            Unit::Frame(Frame { kind, dts, pts: dts, keyframe, data: name.into() })
+        };
+        let show = |unit: &Unit| match unit {
+            Unit::Frame(frame) => format!("{}@{}", frame.data.escape_ascii(), frame.pts.as_ms()),
+            Unit::Data(name) => name.escape_ascii().to_string(),
+            other => panic!("{other:?}"),
+        };
+
+        let mut fresh = NewUnits { units: script.split(' ').map(parse).collect(), opus: vec![] };
+        splicer.splice(&mut fresh);
+        fresh.units.iter().map(show).collect::<Vec<_>>().join(" ")
+    }
+
+    fn interrupted_after(script: &'static str) -> Splicer {
+        let mut splicer = Splicer::default();
+        assert_eq!(splice(&mut splicer, script), script);
+        splicer.reconnect();
+        splicer
+    }
+
+    #[test]
+    fn the_same_key_frame_continues_with_the_first_missing_frame() {
+        let mut splicer = interrupted_after("K1@5000 a1@4990 cue1 p1@5040 a2@5010");
+
+        assert_eq!(splice(&mut splicer, "K1@10 a1@0 cue1"), "");
+        assert_eq!(splice(&mut splicer, "p1@50 a2@20 a3@40 cue2 p2@90"), "a3@5030 cue2 p2@5080");
+
+        splicer.reconnect();
+        assert_eq!(splice(&mut splicer, "K1@9000 p1@9040 p2@9080 p3@9120"), "p3@5120");
+    }
+
+    #[test]
+    fn another_key_frame_follows_without_a_gap() {
+        let mut splicer = interrupted_after("K1@0 p1@40 a1@60");
+
+        assert_eq!(splice(&mut splicer, "K2@7000 a8@6900 a9@7010 p9@7040"), "K2@100 a9@110 p9@140");
+    }
+
+    #[test]
+    fn audio_alone_goes_on_with_its_cue_points() {
+        let mut splicer = interrupted_after("a1@0 a2@20");
+
+        assert_eq!(splice(&mut splicer, "a7@0 cue a8@20"), "a7@60 cue a8@80");
+    }
+}

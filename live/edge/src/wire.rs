@@ -1,0 +1,247 @@
+//! Paths, times and messages. Messages are in postcard's format.
+//!
+//! Edges are upgraded apart from their cluster, so a test pins these bytes, and with them those of
+//! the types inside. Fields may be appended to a message, because readers ignore further bytes. Any
+//! other change needs new paths.
+
+use std::{fmt, net::IpAddr, time::Duration};
+
+use bytes::Bytes;
+use live_core::{
+    gop_cache::NewUnits,
+    url_signing::{AccessRequest, AccessRules, Action, Network, Protocol, is_name},
+};
+use live_origin::registry::{AudienceSample, Banned, ViewerId};
+use proto::id::StreamName;
+use serde::{Deserialize, Serialize};
+
+/// A WebSocket with [`LinkMessage`]s down and [`Report`]s up.
+pub(crate) const LINK_PATH: &str = "/v1/edge/link";
+/// With a stream's name behind it, a WebSocket with [`StreamMessage`]s.
+pub(crate) const STREAMS_PATH: &str = "/v1/edge/streams/";
+/// Takes the path and query of an HLS request, and answers with a relayed file.
+pub(crate) const HLS_PATH: &str = "/v1/edge/hls";
+/// Takes a [`Question`], and answers with the back end's verdict.
+pub(crate) const ADMISSION_PATH: &str = "/v1/edge/admission";
+/// The tier of the edge that asks. Only a lower tier answers, so no request goes round in a circle,
+/// whatever a load balancer does.
+pub(crate) const TIER_HEADER: &str = "stoa-edge-tier";
+
+/// Most edges in a chain.
+pub(crate) const TIERS_MAX: usize = 8;
+/// Longest name and version of an edge.
+pub const NAME_BYTES_MAX: usize = 128;
+/// Every sender sends something this often.
+pub(crate) const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
+/// A silent peer is gone after this long. Shorter takes a busy machine for dead; longer empties the
+/// buffers of players.
+pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(3);
+/// Time for the bans and streams with which a link begins: megabytes, over any distance.
+pub(crate) const SNAPSHOT_WITHIN: Duration = Duration::from_secs(30);
+
+/// An edge's process. It is random.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct EdgeId(pub u64);
+
+/// What an upstream says on a link. It begins with `Terms`, `Bans` and `Streams`.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkMessage {
+    /// Nothing has changed.
+    Heartbeat,
+    /// Replaces the terms.
+    Terms(Box<Terms>),
+    /// Replaces all bans.
+    Bans(Vec<Banned>),
+    /// Changes the streams that can be played.
+    Streams {
+        /// Those that have begun.
+        added: Vec<StreamName>,
+        /// Those that have lost their publisher.
+        removed: Vec<StreamName>,
+    },
+    /// Adds a ban.
+    Banned(Banned),
+    /// Ends a ban.
+    Lifted(Banned),
+    /// Disconnects some viewers of a stream, or all.
+    Disconnected(StreamName, Option<ViewerId>),
+}
+
+/// An upstream's state, and the cluster's rules. It holds secrets, and so is not `Debug`.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Terms {
+    /// The edges from the cluster down to the upstream itself; empty for a node.
+    pub(crate) chain: Vec<EdgeId>,
+    /// Whether the node and all those edges are ready.
+    pub(crate) is_ready: bool,
+    #[serde(with = "PlayRules")]
+    pub(crate) play: AccessRules,
+    /// Whether the back end approves viewers.
+    pub(crate) reviews_viewers: bool,
+    /// The digests of the keys with which further edges are admitted.
+    pub(crate) key_digests: Vec<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "AccessRules")]
+struct PlayRules {
+    keys: Vec<String>,
+    open: bool,
+    referers: Vec<String>,
+    addresses: Vec<Network>,
+    addresses_denied: Vec<Network>,
+}
+
+/// What an edge says each second, for itself and for all edges behind it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Report {
+    /// The edges.
+    pub edges: Vec<EdgeStatus>,
+    /// Their viewers together.
+    pub audiences: Vec<AudienceSample>,
+}
+
+/// One edge, for operators.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EdgeStatus {
+    /// Its process.
+    pub id: EdgeId,
+    /// The name that its operator gave it.
+    pub name: String,
+    /// The version of its program.
+    pub version: String,
+    /// The edge above it; `None`: that is a node.
+    pub upstream: Option<EdgeId>,
+    /// Its place in its chain, from 1.
+    pub tier: usize,
+    /// Whether it is about to stop.
+    pub is_draining: bool,
+    /// The streams that it pulls or has viewers of.
+    pub streams: usize,
+    /// Its own viewers.
+    pub viewers: usize,
+}
+
+/// What an upstream sends of a stream.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StreamMessage {
+    /// What is new, from the newest key frame on. Without units it is a heartbeat.
+    Units(NewUnits),
+    /// The stream has ended. Without this, the edge pulls it again.
+    Ended,
+}
+
+/// A viewer that the back end must approve.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Question {
+    protocol: String,
+    stream: String,
+    query: String,
+    referer: Option<String>,
+    address: Option<IpAddr>,
+}
+
+impl Question {
+    pub(crate) fn about(request: &AccessRequest<'_>) -> Self {
+        Self {
+            protocol: request.protocol.name().to_owned(),
+            stream: request.stream.to_owned(),
+            query: request.unsigned_query(),
+            referer: request.referer.map(str::to_owned),
+            address: request.address,
+        }
+    }
+
+    /// The viewer's request; `None`: no viewer could have made it.
+    #[must_use]
+    pub fn request(&self) -> Option<AccessRequest<'_>> {
+        let protocols =
+            [Protocol::Rtmp, Protocol::Rtmps, Protocol::Flv, Protocol::Hls, Protocol::Whep];
+        Some(AccessRequest {
+            action: Action::Play,
+            protocol: protocols.into_iter().find(|known| known.name() == self.protocol)?,
+            stream: Some(self.stream.as_str()).filter(|name| is_name(name))?,
+            query: &self.query,
+            referer: self.referer.as_deref(),
+            address: self.address,
+        })
+    }
+}
+
+impl fmt::Display for EdgeId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+#[expect(clippy::expect_used, reason = "only sequences of unknown length fail")]
+pub(crate) fn encode(message: &impl Serialize) -> Bytes {
+    postcard::to_stdvec(message).expect("messages consist of vectors, texts and numbers").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
+    use live_origin::registry::{Grant, Verdict, ViewerCounts};
+    use proto::media::MediaKind;
+
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_a_link_stay_as_running_edges_know_them() {
+        let addresses_denied = vec!["::1".parse().unwrap()];
+        let terms = Terms {
+            chain: vec![EdgeId(7)],
+            is_ready: true,
+            play: AccessRules { keys: vec!["k".into()], addresses_denied, ..Default::default() },
+            reviews_viewers: true,
+            key_digests: vec!["s".into()],
+        };
+        assert_eq!(
+            encode(&LinkMessage::Terms(terms.into())),
+            b"\x01\x01\x07\x01\x01\x01k\0\0\0\x01\x03::1\x01\x01\x01s"[..]
+        );
+
+        let ban = Banned { stream: "s".into(), viewer: Some(ViewerId::Label("v".into())) };
+        assert_eq!(encode(&LinkMessage::Lifted(ban)), b"\x05\x01s\x01\0\x01v"[..]);
+
+        let edge = EdgeStatus {
+            id: EdgeId(7),
+            name: "n".into(),
+            version: "v".into(),
+            upstream: None,
+            tier: 1,
+            is_draining: false,
+            streams: 2,
+            viewers: 3,
+        };
+        let viewers = ViewerCounts([1, 2, 3, 4]);
+        let sample = AudienceSample { stream: "s".into(), viewers, bytes: [5, 6, 7, 8] };
+        assert_eq!(
+            encode(&Report { edges: vec![edge], audiences: vec![sample] }),
+            b"\x01\x07\x01n\x01v\0\x01\0\x02\x03\x01\x01s\x01\x02\x03\x04\x05\x06\x07\x08"[..]
+        );
+    }
+
+    #[test]
+    fn the_bytes_of_media_and_verdicts_stay_as_running_edges_know_them() {
+        let video = VideoConfig { codec: VideoCodec::Vp9, record: "v".into(), width: 4, height: 3 };
+        let audio =
+            AudioConfig { codec: AudioCodec::Opus, record: "s".into(), rate_hz: 8, channels: 2 };
+        let kind = MediaKind::Video;
+        let frame = Frame { kind, dts: Time(5), pts: Time(6), keyframe: true, data: "p".into() };
+        let units =
+            vec![Unit::Video(Arc::new(video)), Unit::Audio(Arc::new(audio)), Unit::Frame(frame)];
+        assert_eq!(
+            encode(&StreamMessage::Units(NewUnits { units, opus: Vec::new() })),
+            b"\0\x03\0\x04\x01v\x04\x03\x01\x01\x01s\x08\x02\x02\x01\x05\x06\x01\x01p\0"[..]
+        );
+
+        let lifetime = Some(Duration::from_secs(9));
+        let grant = Grant { stream: Some("s".into()), lifetime, viewer: Some("v".into()) };
+        assert_eq!(encode(&Verdict::Allowed(grant)), b"\0\x01\x01s\x01\x09\0\x01\x01v"[..]);
+        assert_eq!(encode(&Verdict::FailedClosed), b"\x03"[..]);
+    }
+}

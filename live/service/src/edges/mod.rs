@@ -1,0 +1,9 @@
+//! What edges need of this service. Their protocol is in `live-edge`.
+//!
+//! Codemap: `list` the edges of a cluster, for operators; `playback` the streams of an edge, as its
+//! gateway sees them.
+
+mod list;
+mod playback;
+
+pub use self::{list::endpoints, playback::EdgePlayback};

@@ -1,0 +1,114 @@
+//! The process of an edge: its start, its drain and its stop. It opens no data folder and no mesh.
+
+use std::{net::SocketAddr, time::Duration};
+
+use anyhow::Context as _;
+use gateway::{EdgeGateway, EdgeHealth};
+use live_edge::Uplink;
+use live_origin::{
+    Hls, StreamRegistry, hls,
+    registry::{self, StreamError},
+    rtmp::RtmpServer,
+};
+use live_service::edges::EdgePlayback;
+use platform_http::{Clock, Error};
+use platform_tls::Tls;
+use proto::error::{ErrorCode, NodeError};
+use tokio::{
+    net::TcpListener,
+    signal::unix::{SignalKind, signal},
+    sync::watch,
+    time::{sleep, timeout},
+};
+
+use crate::{config::Config, media, signals::StopSignals, systemd, telemetry, turn};
+
+/// Interval for looking whether the last viewer has left a draining edge.
+const DRAIN_CHECK_EVERY: Duration = Duration::from_millis(250);
+
+/// Runs an edge until a stop signal. It starts without an upstream, and is ready once it has one.
+///
+/// # Errors
+/// A port is taken, or the system refuses threads or sockets.
+pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
+    let signals = StopSignals::new()?;
+    // Hooks that renew certificates send it, and it must not end the edge.
+    let _hangups = signal(SignalKind::hangup())?;
+    let http_listener = listen(config.http()).await?;
+    let rtmp_listener = listen(config.rtmp()).await?;
+
+    let live = crate::live::settings(&config)?;
+    let registry = StreamRegistry::new(registry::Config { is_edge: true, ..live.streams });
+    let hls = Hls::new(registry.clone(), hls::Config { always: false, ..live.hls });
+
+    let addresses = crate::addresses::for_media(&config);
+    let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff: tcp, .. } =
+        media::start_shards(&config, &addresses)?;
+    let mixer = live_service::worker(&live.worker);
+    let playback =
+        EdgePlayback::start(&registry, mixer.as_deref(), live.whep_transcoders, &shards, events);
+
+    let mut http = config.http_settings();
+    let tls = Tls::from_files(crate::tls::settings(&config)?).await?;
+    let (_no_other_nodes, routes) = watch::channel(Vec::new());
+    let _turn =
+        turn::start(&config, &addresses, routes, tcp, Clock::system(), &tls, &mut http).await?;
+
+    let rtmp = RtmpServer::new(registry.clone(), live.rtmp_per_address);
+    crate::live::rtmps::start(&config, &tls, &rtmp).await?;
+    tokio::spawn(rtmp.serve(rtmp_listener));
+
+    let settings = config.edge.uplink_settings(telemetry::version())?;
+    let uplink =
+        Uplink::start(settings, &registry, &hls).context("reading trusted certificates")?;
+    let routes = live_origin::http::router(registry.clone(), hls.clone())
+        .merge(uplink.router())
+        .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
+    let gateway = EdgeGateway::new(http, Box::new(playback), health(uplink.clone(), registry));
+    tokio::spawn(gateway.serve(http_listener, routes, hls.files()));
+
+    tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");
+    for warning in config.warnings() {
+        tracing::warn!("{warning}");
+    }
+    systemd::listening();
+
+    drain(&uplink, Duration::from_secs(config.drain_s), signals).await;
+    media::stop_shards(&shards, threads).await?;
+    tracing::info!("stopped");
+    Ok(())
+}
+
+async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
+    TcpListener::bind(address).await.with_context(|| format!("listening on {address}"))
+}
+
+fn health(uplink: Uplink, registry: StreamRegistry) -> EdgeHealth {
+    Box::new(move || {
+        if uplink.is_draining() {
+            return Err(Error::Draining);
+        }
+        if registry.is_cut_off() {
+            return Err(NodeError::new(ErrorCode::NodeOverloaded, StreamError::NoUpstream).into());
+        }
+        Ok(())
+    })
+}
+
+/// Waits for the signal to stop, then for the viewers to go; a second signal ends the wait.
+async fn drain(uplink: &Uplink, within: Duration, mut signals: StopSignals) {
+    signals.next().await;
+    uplink.begin_drain();
+    systemd::stopping(within);
+    tracing::info!(seconds = within.as_secs(), "draining: waiting for viewers to leave");
+
+    let empty = async {
+        while uplink.has_viewers() {
+            sleep(DRAIN_CHECK_EVERY).await;
+        }
+    };
+    tokio::select! {
+        _ = timeout(within, empty) => {}
+        () = signals.next() => tracing::info!("second signal: stopping now"),
+    }
+}
