@@ -22,11 +22,12 @@
 //!
 //! Codemap: `log` write-ahead log and its writer thread; `store` memtables over sled; `raft`
 //! openraft adapter, apply thread, snapshots; `proposer` and `pending_proposals` forwarding of
-//! commands to the leader; `server` requests of other nodes; `level`, `hello` and `upgrade` the
-//! feature level and its raise; `membership` membership changes; `addresses` and `location` the
-//! members' addresses; `skip` commands that panic; `watches` and `status` cluster status, and
-//! `report` its logging; `owner` ownership of the data folder; `start`, `restore` and `handle` the
-//! public API; `compaction` when snapshots are taken; `distance` nodes too far away to vote.
+//! commands to the leader; `server` requests of other nodes; `read_index` what reads wait for;
+//! `level`, `hello` and `upgrade` the feature level and its raise; `membership` membership changes;
+//! `addresses` and `location` the members' addresses; `skip` commands that panic; `watches` and
+//! `status` cluster status, and `report` its logging; `owner` ownership of the data folder;
+//! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken;
+//! `distance` nodes too far away to vote.
 
 mod addresses;
 mod clock;
@@ -48,6 +49,7 @@ mod owner;
 mod pending_proposals;
 mod proposer;
 mod raft;
+mod read_index;
 mod report;
 mod restore;
 mod server;

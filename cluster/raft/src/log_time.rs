@@ -18,7 +18,7 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use mesh::{RpcClient, Service};
+use mesh::{Peers, RpcClient, Service};
 use proto::id::NodeId;
 use tokio::{sync::Notify, time::sleep};
 
@@ -28,6 +28,8 @@ use crate::clock;
 const AGREE_MS: u64 = 1_000;
 /// The others are asked this often.
 const ASK_EVERY: Duration = Duration::from_secs(10);
+/// Other nodes in one poll. With this node's they are seven clocks, of which three may be wrong.
+const ASKED_MAX: usize = 6;
 /// While the own clock is wrong they are asked no more often than this.
 const ASK_AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// A node that does not answer by then is not heard.
@@ -98,7 +100,7 @@ impl ClusterClock {
         u64::try_from(time).unwrap_or_default()
     }
 
-    /// Asks the other members now and then, and when the own clock has jumped.
+    /// Asks the first of the other members now and then, and when the own clock has jumped.
     pub(crate) async fn run_sync(
         self: Arc<Self>,
         other_members: impl Fn() -> Vec<NodeId>,
@@ -107,7 +109,7 @@ impl ClusterClock {
         let mut peers = links.transport.peers();
         let mut was_log_ahead = false;
         loop {
-            let others = other_members();
+            let others = nodes_to_ask(other_members(), &peers.borrow());
             let reported = join_all(others.iter().map(|node| self.ask(&links, *node))).await;
             let reported: Vec<i64> = reported.into_iter().flatten().collect();
             if reported.is_empty() && !others.is_empty() {
@@ -165,6 +167,13 @@ impl ClusterClock {
     }
 }
 
+/// The first members that have a link, filled up with those that have none.
+fn nodes_to_ask(mut members: Vec<NodeId>, peers: &Peers) -> Vec<NodeId> {
+    members.sort_by_key(|node| !peers.contains_key(node));
+    members.truncate(ASKED_MAX);
+    members
+}
+
 /// The median of the clocks; of two middle values, the one that agrees with the estimate `before`.
 /// Returns the local clock if it agrees with that median.
 fn majority_time(own: i64, before: i64, mut all: Vec<i64>) -> i64 {
@@ -184,9 +193,17 @@ fn signed(ms: u64) -> i64 {
 mod tests {
     use std::{sync::atomic::Ordering, time::Duration};
 
-    use super::{AGREE_MS, ClusterClock, majority_time};
+    use super::{AGREE_MS, ClusterClock, NodeId, majority_time, nodes_to_ask};
 
     const HOUR: i64 = 3_600_000;
+
+    #[test]
+    fn a_poll_asks_six_nodes_however_many_there_are_and_prefers_linked_ones() {
+        let peers = (3..100).map(|id| (NodeId(id), 1)).collect();
+        let asked = |members: u16| nodes_to_ask((1..=members).map(NodeId).collect(), &peers);
+        assert_eq!(asked(99), [3, 4, 5, 6, 7, 8].map(NodeId));
+        assert_eq!(asked(3), [3, 1, 2].map(NodeId));
+    }
 
     #[test]
     fn one_clock_of_three_does_not_decide() {

@@ -17,7 +17,7 @@ use futures_util::{
 };
 use mesh::{FrameReceiver, FrameSender, LinkError, Mesh, Service};
 use openraft::{
-    ReadPolicy, Snapshot,
+    Snapshot,
     errors::ClientWriteError,
     impls::ProgressResponder,
     raft::{AppendEntriesRequest, ClientWriteResult},
@@ -39,6 +39,7 @@ use crate::{
         snapshot::{Header, SnapshotFile, Snapshots},
         types::{CommandBatch, RaftVote, Types},
     },
+    read_index::{Freshness, read_index},
     store::row_file::FrameReader,
     upgrade::Upgrader,
 };
@@ -103,8 +104,9 @@ impl Server {
                 answer(sender, raft.handle_transfer_leader(asked).await).await
             }
             Service::ReadIndex => {
-                let Some(()) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, Ok::<_, LinkError>(read_index(raft).await)).await
+                let Some(request) = receiver.receive().await? else { return Ok(()) };
+                let index = read_index(raft, Freshness::decode(&request)?).await;
+                answer(sender, Ok::<_, LinkError>(index)).await
             }
             Service::Time => {
                 let Some(()) = receiver.receive_value().await? else { return Ok(()) };
@@ -150,11 +152,15 @@ impl Server {
         let (_, header) = FrameReader::begin::<Header>(BufReader::new(File::open(&path)?))?;
         // From here on it is consensus' file, even if this stream ends.
         unfinished.0 = None;
-        let snapshot = Snapshot { meta: header.meta(), snapshot: SnapshotFile { path } };
-        match self.raft.install_full_snapshot(vote, snapshot).await {
-            Ok(installed) => sender.send_value(&installed).await?,
-            Err(error) => return Err(std::io::Error::other(error.to_string()).into()),
-        }
+        let file = SnapshotFile { path: path.clone() };
+        let snapshot = Snapshot { meta: header.meta(), snapshot: file };
+        let answer = self.raft.install_full_snapshot(vote, snapshot).await;
+        let answer = answer.map_err(|error| std::io::Error::other(error.to_string()))?;
+
+        // Consensus leaves a snapshot that it has no use for, such as one that a new leader sends
+        // during a long install.
+        let _was_installed = tokio::fs::remove_file(path).await;
+        sender.send_value(&answer).await?;
         sender.finish().await
     }
 
@@ -254,13 +260,6 @@ fn read_ahead(mut receiver: FrameReceiver) -> mpsc::Receiver<Bytes> {
         }
     });
     frames
-}
-
-/// The index up to which a linearizable read must have applied; `None` when this node does not
-/// lead.
-pub(crate) async fn read_index(raft: &Raft) -> Option<u64> {
-    let linearizer = raft.get_read_linearizer(ReadPolicy::ReadIndex).await.ok()?;
-    Some(linearizer.read_log_id().index())
 }
 
 async fn answer<A: serde::Serialize, E: std::fmt::Display>(

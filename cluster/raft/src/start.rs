@@ -40,7 +40,7 @@ use crate::{
         self, Raft,
         log_store::LogStore,
         machine::{self, ApplierParts, MachineHost},
-        network::Network,
+        network::{Network, ServerMetrics},
         snapshot::{Header, Snapshots},
     },
     report,
@@ -158,9 +158,14 @@ fn build_raft(
     host: MachineHost,
 ) -> BoxFuture<'static, Result<Raft, StartError>> {
     let id = u64::from(config.node.0);
-    let network = Network { links: Arc::clone(links) };
+    let metrics = ServerMetrics::default();
+    let network = Network { links: Arc::clone(links), metrics: Arc::clone(&metrics) };
     let timing = config.timing;
-    Box::pin(async move { Ok(Raft::build(id, raft::config(timing)?, network, log, host).await?) })
+    Box::pin(async move {
+        let raft = Raft::build(id, raft::config(timing)?, network, log, host).await?;
+        metrics.get_or_init(|| raft.server_metrics());
+        Ok(raft)
+    })
 }
 
 /// Starts a node. Entries that were committed before and are replayed now are not shown as events:
@@ -276,11 +281,13 @@ async fn replay<M: StateMachine>(
     Ok((raft, running))
 }
 
-/// Lists the current members but this node.
+/// Lists the current members but this node, voters first.
 fn other_members(me: NodeId, raft: Raft) -> impl Fn() -> Vec<NodeId> {
     move || {
         let nodes = membership::nodes(&raft.server_metrics().borrow_watched().membership_config);
-        nodes.into_keys().filter(|node| *node != me).collect()
+        let mut others: Vec<_> = nodes.into_iter().filter(|(node, _)| *node != me).collect();
+        others.sort_by_key(|(_, (_, role))| *role == Role::Learner);
+        others.into_iter().map(|(node, _)| node).collect()
     }
 }
 

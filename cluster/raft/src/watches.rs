@@ -15,7 +15,9 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use crate::{clock, member::node_id, pending_proposals::Leadership, raft::Raft};
+use crate::{
+    clock, member::node_id, pending_proposals::Leadership, raft::Raft, read_index::Freshness,
+};
 
 /// A leader without the answer of a majority for this long is cut off: several elections fit into
 /// it.
@@ -109,8 +111,12 @@ pub(crate) async fn confirm(
         let asked_at = clock::instant();
         let known = *leader.borrow_and_update();
         if let Some(Leadership { node, .. }) = known.filter(|leader| leader.node != me) {
-            let answer =
-                links.call::<Option<u64>>(node_id(node), Service::ReadIndex, &(), ANSWER_WITHIN);
+            let answer = links.call::<Option<u64>>(
+                node_id(node),
+                Service::ReadIndex,
+                &Freshness::Recent,
+                ANSWER_WITHIN,
+            );
             if let Ok(Some(index)) = answer.await {
                 contact(index);
                 confirmed.send_replace(Some(asked_at));

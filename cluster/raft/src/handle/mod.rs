@@ -31,7 +31,7 @@ use crate::{
     pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::QueuedCommand,
     raft::{Raft, machine, snapshot::Snapshots, types::LogId},
-    server,
+    read_index::{Freshness, read_index},
     store::{Flusher, Store, StoreError},
     upgrade::Upgrader,
     watches::ClusterWatches,
@@ -168,13 +168,13 @@ impl ClusterHandle {
             let current = *leader.borrow_and_update();
             let index = match current {
                 Some(Leadership { node, .. }) if node_id(node) == self.shared.node => {
-                    server::read_index(&self.shared.raft).await
+                    read_index(&self.shared.raft, Freshness::Linearizable).await
                 }
                 Some(Leadership { node, .. }) => {
                     let call = self.shared.links.call(
                         node_id(node),
                         Service::ReadIndex,
-                        &(),
+                        &Freshness::Linearizable,
                         READ_INDEX_TIMEOUT,
                     );
                     call.await.ok().flatten()

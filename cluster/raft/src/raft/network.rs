@@ -1,26 +1,37 @@
 //! Raft RPC client: openraft's network layer.
 
-use std::{future::Future, sync::Arc, time::Duration};
+use std::{
+    future::Future,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use futures_util::{Stream, StreamExt, stream};
 use mesh::{ConnectionClass, LinkError, RpcClient, Service};
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot,
+    async_runtime::watch::WatchReceiver,
     base::{BoxFuture, BoxStream},
     errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable},
+    metrics::RaftServerMetrics,
     network::RPCOption,
     raft::{
         AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
         TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
     },
+    type_config::alias::WatchReceiverOf,
 };
 use tokio::{fs::File, io::AsyncReadExt, task::AbortHandle, time::timeout};
 
 use super::{
+    heartbeats::{Heartbeat, HeartbeatFilter},
     snapshot::SnapshotFile,
     types::{RaftVote, Types},
 };
-use crate::member::{Member, node_id};
+use crate::{
+    clock,
+    member::{Member, Role, node_id},
+};
 
 /// Snapshots are sent in pieces of this size.
 const PIECE_BYTES: usize = 1 << 20;
@@ -35,22 +46,35 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
 type CommittedLeader = openraft::type_config::alias::CommittedLeaderIdOf<Types>;
 
+/// Raft's view of the membership. It is set once raft is built, which needs its network first.
+pub(crate) type ServerMetrics = Arc<OnceLock<WatchReceiverOf<Types, RaftServerMetrics<Types>>>>;
+
 /// Makes clients.
 pub(crate) struct Network {
     pub(crate) links: Arc<RpcClient>,
+    pub(crate) metrics: ServerMetrics,
 }
 
 /// Speaks to one node.
 pub(crate) struct Client {
     links: Arc<RpcClient>,
+    metrics: ServerMetrics,
     target: u64,
+    /// Present in the client that carries heartbeats, one in each stream.
+    heartbeats: Option<HeartbeatFilter>,
 }
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Client;
 
     async fn new_client(&mut self, target: u64, _node: &Member) -> Client {
-        Client { links: Arc::clone(&self.links), target }
+        let metrics = Arc::clone(&self.metrics);
+        Client { links: Arc::clone(&self.links), metrics, target, heartbeats: None }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Client {
+        let client = self.new_client(target, node).await;
+        Client { heartbeats: Some(HeartbeatFilter::default()), ..client }
     }
 }
 
@@ -76,6 +100,25 @@ impl Drop for AbortOnDrop {
 }
 
 impl Client {
+    /// The target's role in the newest membership, committed or not. In doubt it is a voter.
+    fn role(&self) -> Role {
+        let is_learner = self.metrics.get().is_some_and(|metrics| {
+            let metrics = metrics.borrow_watched();
+            !metrics.membership_config.voter_ids().any(|id| id == self.target)
+        });
+        if is_learner { Role::Learner } else { Role::Voter }
+    }
+
+    fn admit_heartbeat(&mut self, request: &AppendEntriesRequest<Types>) -> bool {
+        let role = self.role();
+        let link = self.links.transport.peers().borrow().get(&node_id(self.target)).copied();
+        let heartbeat =
+            Heartbeat { link, matching: request.prev_log_id, committed: request.leader_commit };
+        self.heartbeats
+            .as_mut()
+            .is_none_or(|filter| filter.admit(clock::instant(), role, heartbeat))
+    }
+
     async fn call<Q: serde::Serialize, A: serde::de::DeserializeOwned>(
         &self,
         service: Service,
@@ -126,7 +169,7 @@ impl RaftNetworkV2<Types> for Client {
 
     fn stream_append<'s, S>(
         &'s mut self,
-        input: S,
+        mut input: S,
         _option: RPCOption,
     ) -> BoxFuture<
         's,
@@ -136,11 +179,17 @@ impl RaftNetworkV2<Types> for Client {
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
+            let heartbeat = if self.heartbeats.is_some() { input.next().await } else { None };
+            if heartbeat.as_ref().is_some_and(|request| !self.admit_heartbeat(request)) {
+                // To raft it is lost. An invented answer would make a dead node look reached.
+                return Ok(stream::empty().boxed());
+            }
+
             let begun =
                 self.links.begin(node_id(self.target), ConnectionClass::Main, Service::Append);
             let begun = timeout(OPEN_TIMEOUT, begun).await.unwrap_or(Err(LinkError::Timeout));
             let (mut sender, receiver) = begun.map_err(rpc_error)?;
-            let mut input = input;
+            let mut input = stream::iter(heartbeat).chain(input);
             let writer = tokio::spawn(async move {
                 while let Some(request) = input.next().await {
                     sender.send_value(&request).await?;
