@@ -122,12 +122,16 @@ impl Link {
             return Ok(Received::Media(alias, media));
         }
         if kind == DATA_TRACK {
+            self.path.on_use(now);
             self.receiver.elicit_report(now);
             let whole = self.reassembly.push(Fragment::read(body).ok_or(Refusal::Malformed)?);
             return Ok(whole.map_or(Received::Nothing, |(id, packet)| Received::Data(id, packet)));
         }
         match Message::read(kind, body).ok_or(Refusal::Malformed)? {
-            Message::Status(statuses) => return Ok(Received::Status(statuses)),
+            Message::Status(statuses) => {
+                self.path.on_use(now);
+                return Ok(Received::Status(statuses));
+            }
             Message::Padding(_) => self.receiver.elicit_report(now),
             Message::Report(report, missing) => self.on_report(now, report, &missing),
             Message::Echo(_) if self.echoes.len() >= ITEMS_MAX => self.stats.dropped += 1,
@@ -156,7 +160,14 @@ impl Link {
 
     /// Queues a packet of a data track, of at most 65 535 bytes.
     pub fn send_data(&mut self, now: Instant, track: DataTrackId, packet: Bytes) {
+        self.path.on_use(now);
         self.data.push(now, track, packet);
+    }
+
+    /// Notes that a track was requested of the other node. If the path is broken, nothing arrives
+    /// that would end the link's idleness.
+    pub fn expect_media(&mut self, now: Instant) {
+        self.path.on_use(now);
     }
 
     /// Tells the other side to stop a track that is not imported here.
@@ -172,6 +183,10 @@ impl Link {
             return;
         }
         self.tick_at = now + TICK;
+        if self.exports.tracks().next().is_some() {
+            self.path.on_use(now);
+        }
+
         let is_behind = self.sender.backlog(now) > Some(BACKLOG_MAX);
         match self.estimator.budget() {
             Some(budget) if is_behind || self.estimator.is_draining() => {

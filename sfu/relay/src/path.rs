@@ -10,6 +10,12 @@ use crate::message::Echo;
 const CANDIDATES_MAX: usize = 16;
 
 const ECHO_EVERY: Duration = Duration::from_millis(250);
+/// Every two nodes have a link, and most carry nothing. This pause after an answered echo still
+/// shows a blocked port before a call needs it, and keeps the mappings of NATs and firewalls.
+const IDLE_ECHO_AFTER: Duration = Duration::from_secs(5);
+/// A path is idle so long after its last use. The origin of a silent track still sends its status
+/// every second.
+const IDLE_AFTER: Duration = Duration::from_secs(5);
 
 /// Unanswered rounds of echoes after which all candidates are tried again, and after which the
 /// link is down. Rounds are counted instead of time, so that a stalled thread blames no path.
@@ -25,6 +31,7 @@ pub(crate) struct Path {
     /// It stays in use while the link is down: only the way back may be broken.
     pub(crate) selected: Option<SocketAddr>,
     unanswered: u8,
+    idle_at: Instant,
     pub(crate) echo_at: Instant,
     pub(crate) round_trip: Option<Duration>,
 }
@@ -37,6 +44,7 @@ impl Path {
             reflexive: None,
             selected: None,
             unanswered: 0,
+            idle_at: Instant(0),
             echo_at: Instant(0),
             round_trip: None,
         }
@@ -82,7 +90,16 @@ impl Path {
             self.unanswered = 0;
             let sample = now.since(echo.sent_at);
             self.round_trip = Some(self.round_trip.map_or(sample, |old| (old * 3 + sample) / 4));
+            if self.idle_at <= now {
+                self.echo_at = now + IDLE_ECHO_AFTER;
+            }
         }
+    }
+
+    /// Something depends on the path, so its failure must show quickly.
+    pub(crate) fn on_use(&mut self, now: Instant) {
+        self.idle_at = now + IDLE_AFTER;
+        self.echo_at = self.echo_at.min(now + ECHO_EVERY);
     }
 
     /// Media arrives over the selected path, even if congestion drops its echoes.

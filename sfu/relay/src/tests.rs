@@ -82,12 +82,17 @@ struct Pair {
 
 impl Pair {
     fn new() -> Self {
-        let mut a = Link::new(&endpoint(true), ShardId(0), &[address(2), address(3)]).unwrap();
-        let b = Link::new(&endpoint(false), ShardId(0), &[address(1)]).unwrap();
-        export(&mut a.exports, 0, Priority::Camera, 1);
-        let mut pair = Self { a, b, b_port: Some(3), now: Instant(0), arrived: Vec::new() };
+        let mut pair = Self::idle();
+        export(&mut pair.a.exports, 0, Priority::Camera, 1);
         pair.run(10);
         pair
+    }
+
+    /// Without the track.
+    fn idle() -> Self {
+        let a = Link::new(&endpoint(true), ShardId(0), &[address(2), address(3)]).unwrap();
+        let b = Link::new(&endpoint(false), ShardId(0), &[address(1)]).unwrap();
+        Self { a, b, b_port: Some(3), now: Instant(0), arrived: Vec::new() }
     }
 
     fn run(&mut self, ms: u64) {
@@ -219,6 +224,49 @@ fn a_link_goes_down_and_finds_another_address_also_one_not_introduced() {
         pair.a.send(pair.now, TRACK, media(1, ForwardedExtensions::default()));
         pair.run(1);
         assert!(pair.arrived.pop().is_some());
+    }
+}
+
+#[test]
+fn an_idle_link_echoes_seldom_and_still_notices_a_cut_and_its_end() {
+    let mut pair = Pair::idle();
+    pair.run(1_000);
+    pair.a.take_stats();
+    pair.run(20_000);
+    assert_eq!(pair.a.take_stats().packets_sent, 8, "four echoes and four replies");
+
+    pair.b_port = None;
+    pair.run(7_000);
+    assert_eq!(pair.a.is_up(), Some(false));
+
+    pair.b_port = Some(3);
+    pair.run(300);
+    assert_eq!(pair.a.is_up(), Some(true));
+}
+
+#[test]
+fn both_ends_of_a_silent_track_notice_a_cut_quickly() {
+    let mut pair = Pair::new();
+    pair.run(11_000);
+    pair.b_port = None;
+    pair.run(1_800);
+    assert_eq!([pair.a.is_up(), pair.b.is_up()], [Some(false); 2]);
+}
+
+#[test]
+fn a_link_that_was_cut_while_idle_notices_quickly_once_it_is_needed() {
+    let needs: [fn(&mut Link, Instant); 3] = [
+        Link::expect_media,
+        |link, _| export(&mut link.exports, 0, Priority::Camera, 1),
+        |link, now| link.send_data(now, DataTrackId(1), vec![1].into()),
+    ];
+    for need in needs {
+        let mut pair = Pair::idle();
+        pair.run(1_000);
+        pair.b_port = None;
+        need(&mut pair.a, pair.now);
+        pair.run(1_900);
+        assert_eq!(pair.a.is_up(), Some(false));
     }
 }
 

@@ -326,3 +326,23 @@ fn viewers_keep_their_stream_while_the_publisher_migrates() {
         assert!(arrived.iter().filter(|packet| packet.keyframe).count() >= 4);
     }
 }
+
+#[test]
+fn a_track_crosses_to_the_last_of_a_hundred_nodes() {
+    let mut cluster = Cluster::new(2);
+    for absent in 2..100_u8 {
+        let command = RelayCommand::Open(RelayConfig {
+            secret: RelaySecret::new(&[absent; RelaySecret::LEN]).unwrap(),
+            is_initiator: true,
+            version: RELAY_VERSION,
+            addresses: vec![Vec::new()],
+        });
+        cluster.nodes[0].send(0, Command::Relay { node: id(absent.into()), command });
+    }
+    cluster.introduce(0, 1, None);
+
+    let track = cluster.camera(QHF);
+    cluster.import((1, 0), track, 0);
+    let viewer = cluster.viewer(1, 0, track);
+    cluster.until(|cluster| !cluster.arrived(viewer).is_empty());
+}

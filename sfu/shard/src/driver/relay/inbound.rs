@@ -185,6 +185,11 @@ impl Shard {
         let Some(&ImportedTrack { track, node, .. }) = self.relay.imports.get(&alias) else {
             return;
         };
+        for index in self.relay.links_to(node) {
+            let Some(link) = self.relay.touch(index) else { continue };
+            link.expect_media(self.now.us);
+        }
+
         if self.relay.nodes.contains_key(&node) {
             let request = Request { shard: self.defaults.shard, alias, kind }.encode();
             self.event(Event::Relay(RelayEvent::Request { node, track, request }));

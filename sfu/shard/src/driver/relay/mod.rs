@@ -29,15 +29,13 @@ use crate::{
     udp::{FiveTuple, SendBuffer},
 };
 
-/// Other nodes at most.
-const NODES_MAX: usize = 64;
-
 /// How often unacknowledged demand, held packets and the rates of exported tracks are looked at.
 const REFRESH_EVERY: Duration = Duration::from_millis(100);
 
 /// A shard's state for media between nodes.
 #[derive(Default)]
 pub(super) struct Relay {
+    /// Only members of the cluster are introduced, so this needs no limit.
     nodes: BTreeMap<NodeId, Node>,
     links: Slab<NodeLink>,
     /// Links by the id of their inbound packets.
@@ -91,6 +89,11 @@ impl Relay {
             self.dirty.push(index);
         }
         Some(&mut entry.link)
+    }
+
+    /// The open links to a node.
+    fn links_to(&self, node: NodeId) -> Vec<usize> {
+        self.nodes.get(&node).iter().flat_map(|known| known.links.values().copied()).collect()
     }
 
     /// Finds or opens the link to a shard of a node.
@@ -147,9 +150,6 @@ impl Shard {
             return;
         }
         self.close_relay(node);
-        if self.relay.nodes.len() >= NODES_MAX {
-            return self.counters.drop_one(DropReason::MapFull);
-        }
         let shard = self.defaults.shard;
         let partner = u8::try_from(addresses.len()).ok().and_then(|n| shard.0.checked_rem(n));
         let endpoint = Endpoint { secret, is_initiator, version, shard };
@@ -239,7 +239,8 @@ impl Shard {
 
     fn report_links_to(&mut self, node: NodeId) {
         let mut stats = LinkStats::default();
-        for (_, entry) in self.relay.links.iter_mut().filter(|(_, entry)| entry.node == node) {
+        for index in self.relay.links_to(node) {
+            let Some(entry) = self.relay.links.get_mut(index) else { continue };
             stats.merge(&entry.link.take_stats());
         }
         self.event(Event::Relay(RelayEvent::Stats { node, stats }));
