@@ -44,7 +44,7 @@ impl<T: Serialize + 'static> SavedJobs<T> {
 
     /// Refuses a new job if there are `per_node` for each node that could run them.
     pub(crate) fn check_capacity(&self, name: &str, per_node: usize) -> Result<(), Error> {
-        let is_full = || self.queue.jobs().len() >= per_node * self.queue.log().reachable().len();
+        let is_full = || self.queue.count() >= per_node * self.queue.log().reachable().len();
         if self.queue.job(name).is_none() && is_full() { Err(Error::Overloaded) } else { Ok(()) }
     }
 

@@ -15,7 +15,9 @@ use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
-use state_machine::jobs::{self, JOBS_OF_KIND_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status};
+use state_machine::jobs::{
+    self, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind as _, Jobs, Policy, Status,
+};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
@@ -31,6 +33,8 @@ use crate::{
 const UNFINISHED_MAX: usize = 1_000;
 /// How long a task can be read after its end, unless newer ones need its place.
 const KEPT_FOR: Duration = Duration::from_hours(3 * 24);
+/// Beyond so many tasks the one that ended first is forgotten. They fit at every feature level.
+const KEPT_MAX: usize = JOBS_OF_KIND_LEGACY_MAX;
 /// How long a stopping node goes on delivering files. The rest waits for its next start.
 const DELIVER_WITHIN: Duration = Duration::from_secs(3);
 /// Attempts that may panic before a task fails.
@@ -197,7 +201,7 @@ impl LiveTasks {
             Status::Finished { at, .. } => Some((at, job.id.name.clone())),
             Status::Queued { .. } | Status::Running(_) => None,
         });
-        let oldest = ended.min().filter(|_| all().count() >= JOBS_OF_KIND_MAX);
+        let oldest = ended.min().filter(|_| all().count() >= KEPT_MAX);
         if let Some((_, id)) = oldest {
             self.node.context.submit::<Jobs>(&jobs::remove::<LiveJob>(&id)).await?;
         }

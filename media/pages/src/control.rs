@@ -15,7 +15,7 @@ use proto::{
     id::NodeId,
     level::Level,
 };
-use state_machine::jobs::{self, JOBS_OF_KIND_MAX, Job, JobKind as _, Jobs, Policy};
+use state_machine::jobs::{self, JOBS_OF_KIND_LEGACY_MAX, Job, JobKind as _, Jobs, Policy};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
@@ -31,7 +31,7 @@ use crate::{
 /// How long a recording can be read after its end.
 const KEPT_FOR: Duration = Duration::from_hours(7 * 24);
 /// Beyond so many recordings the oldest finished one is forgotten earlier.
-const KEPT_MAX: usize = JOBS_OF_KIND_MAX / 2;
+const KEPT_MAX: usize = JOBS_OF_KIND_LEGACY_MAX / 2;
 /// How long a call waits for a recording that is between two nodes.
 const HOLDER_WITHIN: Duration = Duration::from_secs(4);
 const LOOK_EVERY: Duration = Duration::from_millis(100);

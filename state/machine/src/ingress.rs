@@ -49,9 +49,6 @@ impl Domain for Ingresses {
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
         let at = snapshot::advance(tx);
-        if let Action::Create { input: Input::Url { .. }, .. } = command.action {
-            check_room_for_url(tx)?;
-        }
         let before = tx.state().ingresses.ingress(&command.ingress).map(|one| one.guest.clone());
         let events = tx.state_mut().ingresses.apply(at, &command)?;
         commit(tx, events, before.as_ref());
@@ -87,14 +84,8 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>, before: Option<&IngressP
     tx.emit::<Ingresses>(events);
 }
 
-/// Checks that every ingress that may still pull a URL can have its job.
-fn check_room_for_url(tx: &Transaction<'_>) -> Result<(), Reject> {
-    let may_pull = |one: &&Ingress| matches!(one.input, Input::Url { .. }) && !one.is_finished();
-    if tx.state().ingresses.ingresses().filter(may_pull).count() < JOBS_OF_KIND_MAX {
-        return Ok(());
-    }
-    Err(Reject::TooMany { limit: JOBS_OF_KIND_MAX })
-}
+// Every ingress can have the job that pulls its URL.
+const _: () = assert!(proto::ingress::INGRESSES_MAX <= JOBS_OF_KIND_MAX);
 
 /// Queues or removes the job of an ingress with a URL.
 fn follow_url(tx: &mut Transaction<'_>, Event { kind, ingress, .. }: &Event) {

@@ -33,8 +33,12 @@ pub(crate) struct Replica {
 
 impl Replica {
     fn apply_bytes(&mut self, command: &[u8]) -> Result<Applied, Unreadable> {
+        self.apply_bytes_at(Level::MAX, command)
+    }
+
+    fn apply_bytes_at(&mut self, level: Level, command: &[u8]) -> Result<Applied, Unreadable> {
         let mut batch = Batch::new();
-        let applied = self.machine.apply(&self.rows, self.at, Level::MAX, command, &mut batch);
+        let applied = self.machine.apply(&self.rows, self.at, level, command, &mut batch);
         self.rows.write(batch);
         applied
     }
@@ -43,7 +47,16 @@ impl Replica {
         &mut self,
         command: &D::Command,
     ) -> Result<D::Output, D::Reject> {
-        *self.apply_bytes(&encode::<D>(command).unwrap()).unwrap().result.downcast().unwrap()
+        self.apply_at::<D>(Level::MAX, command)
+    }
+
+    pub(crate) fn apply_at<D: Domain>(
+        &mut self,
+        level: Level,
+        command: &D::Command,
+    ) -> Result<D::Output, D::Reject> {
+        let applied = self.apply_bytes_at(level, &encode::<D>(command).unwrap()).unwrap();
+        *applied.result.downcast().unwrap()
     }
 
     pub(crate) fn room(&mut self, room: &str, action: Action) -> Result<(), Reject> {

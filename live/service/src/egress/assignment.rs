@@ -22,7 +22,7 @@ pub(super) fn follow(
 ) -> impl Future<Output = ()> {
     // Before the task runs: a lease that is given from now on is not in doubt.
     let mut updates = log.subscribe::<Egresses>();
-    let mut keeper = LeaseKeeper::<Egresses>::new(log, |_| true);
+    let mut keeper = LeaseKeeper::<Egresses>::new(log, ());
     let refusals = metrics::counter!("stoa_egress_automatic_refused_total");
     refusals.increment(0);
     async move {

@@ -21,7 +21,7 @@ const RELEASE_WITHIN: Duration = Duration::from_secs(1);
 /// acts on them only after claiming them again under a new epoch.
 pub struct LeaseKeeper<L: Leased> {
     log: LogClient,
-    is_kept: fn(&L::Id) -> bool,
+    scope: L::Scope,
     ticks: Interval,
     leaderless_ticks: u32,
     /// Leases up to this epoch are in doubt.
@@ -30,13 +30,13 @@ pub struct LeaseKeeper<L: Leased> {
 }
 
 impl<L: Leased> LeaseKeeper<L> {
-    /// A keeper of the leases whose ids `is_kept` selects.
+    /// A keeper of the leases in a scope.
     #[must_use]
-    pub fn new(log: LogClient, is_kept: fn(&L::Id) -> bool) -> Self {
+    pub fn new(log: LogClient, scope: L::Scope) -> Self {
         let ticks = timers::ticks(&log);
         let leaderless_ticks = CUT_OFF_TICKS;
         let mut keeper =
-            Self { log, is_kept, ticks, leaderless_ticks, fenced_epoch: 0, is_closed: false };
+            Self { log, scope, ticks, leaderless_ticks, fenced_epoch: 0, is_closed: false };
         keeper.check();
         keeper
     }
@@ -90,8 +90,8 @@ impl<L: Leased> LeaseKeeper<L> {
     }
 
     fn own(&self) -> Vec<(L::Id, u64)> {
-        let (state, node) = (self.log.state(), self.log.node());
-        let own = L::leases(&state).filter(|(id, lease)| lease.node == node && (self.is_kept)(id));
+        let state = self.log.state();
+        let own = L::leases(&state, self.scope, self.log.node());
         own.map(|(id, lease)| (id.clone(), lease.epoch)).collect()
     }
 }

@@ -84,6 +84,12 @@ impl JobQueue {
         self.log().state().jobs.of_kind(self.kind).cloned().collect()
     }
 
+    /// The number of jobs.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.log().state().jobs.count(self.kind)
+    }
+
     /// Becomes true when the replicated log holds all jobs, and this node's copy can go.
     #[must_use]
     pub fn is_replicated(&self) -> watch::Receiver<bool> {

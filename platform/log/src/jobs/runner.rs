@@ -22,6 +22,8 @@ use crate::{LogClient, Subscription, Update};
 const HEAD_START: Duration = Duration::from_secs(1);
 /// A cancelled attempt is dropped if it has not ended by then.
 const CANCEL_WITHIN: Duration = Duration::from_secs(3);
+/// Claims of one runner that are in flight at most. Further jobs wait for its next look.
+const CLAIMS_MAX: usize = 4_096;
 
 /// Does the jobs of one kind.
 pub trait Worker: Send + Sync + 'static {
@@ -104,7 +106,7 @@ impl Runner {
             log: log.clone(),
             worker,
             changes: Subscription::new(log),
-            keeper: LeaseKeeper::new(log.clone(), |id: &JobId| id.kind == W::Kind::KIND),
+            keeper: LeaseKeeper::new(log.clone(), W::Kind::KIND),
             claiming: BTreeSet::new(),
             running: BTreeMap::new(),
             tasks: JoinSet::new(),
@@ -181,13 +183,15 @@ impl<W: Worker> Attempts<W> {
                 cancel.cancel();
             }
         }
-        for job in state.jobs.of_kind(W::Kind::KIND) {
+
+        let own = state.jobs.held_by(self.log.node(), W::Kind::KIND);
+        for job in own.chain(state.jobs.queued(W::Kind::KIND)) {
             if self.running.contains_key(&job.id) || self.claiming.contains(&job.id) {
                 continue;
             }
             if let Some(epoch) = self.held_epoch(job) {
                 self.begin(job, epoch);
-            } else if self.may_claim(job) {
+            } else if self.claiming.len() < CLAIMS_MAX && self.may_claim(job) {
                 self.submit(&Jobs::claim(job.id.clone(), self.log.node(), None));
             }
         }

@@ -38,8 +38,8 @@ impl JobKind for WebhookJob {
 
 /// Checks that there is room for the jobs of a new egress's webhooks.
 pub(super) fn check_room(state: &State, spec: &EgressSpec) -> Result<(), Reject> {
-    let count = || state.jobs.of_kind(WebhookJob::KIND).count() + spec.webhooks.len();
-    if spec.webhooks.is_empty() || count() <= JOBS_OF_KIND_MAX {
+    let count = state.jobs.count(WebhookJob::KIND) + spec.webhooks.len();
+    if spec.webhooks.is_empty() || count <= JOBS_OF_KIND_MAX {
         return Ok(());
     }
     Err(Reject::TooManyEgresses { limit: u32::try_from(JOBS_OF_KIND_MAX).unwrap_or(u32::MAX) })

@@ -86,10 +86,12 @@ impl Domain for Egresses {
 
 impl Leased for Egresses {
     type Id = EgressId;
+    type Scope = ();
 
-    fn leases(state: &State) -> impl Iterator<Item = (&EgressId, Lease)> {
+    fn leases(state: &State, (): (), node: NodeId) -> impl Iterator<Item = (&EgressId, Lease)> {
         let running = state.egresses.egresses().filter(|egress| egress.runs());
-        running.filter_map(|egress| Some((&egress.id, egress.holder?)))
+        let leases = running.filter_map(|egress| Some((&egress.id, egress.holder?)));
+        leases.filter(move |(_, lease)| lease.node == node)
     }
 
     fn claim(egress: EgressId, node: NodeId, instead_of: Option<u64>) -> Command {

@@ -5,6 +5,7 @@
 //! Every report carries its epoch, which fences off earlier holders.
 
 mod model;
+mod table;
 #[cfg(test)]
 mod tests;
 
@@ -16,18 +17,21 @@ use proto::{
     id::NodeId,
     lease::Lease,
     level::Level,
-    store::View,
     time::LogTime,
 };
-use state_rooms::shared::SharedMap;
 
-pub use self::model::{
-    Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove,
+pub use self::{
+    model::{Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove},
+    table::JobTable,
 };
 use crate::{Domain, State, Table, Tick, Transaction, key};
 
 /// Most jobs of one kind, finished ones included.
-pub const JOBS_OF_KIND_MAX: usize = 4_096;
+pub const JOBS_OF_KIND_MAX: usize = 65_536;
+/// The same below [`Level::STORE`].
+pub const JOBS_OF_KIND_LEGACY_MAX: usize = 4_096;
+/// Jobs that are released or expired in one tick at most.
+const DUE_MAX: usize = 4_096;
 /// The largest spec, checkpoint or output.
 pub const VALUE_BYTES_MAX: usize = 256 << 10;
 /// Errors are cut to this length.
@@ -41,44 +45,19 @@ const EPOCH: Table<u64> = Table::of::<Jobs>(1);
 pub trait Leased: Domain {
     /// Names an object.
     type Id: Clone + Send;
+    /// Selects the objects that one service runs.
+    type Scope: Copy + Send;
 
-    /// The leases that are held.
-    fn leases(state: &State) -> impl Iterator<Item = (&Self::Id, Lease)>;
+    /// The leases that a node holds.
+    fn leases(
+        state: &State,
+        scope: Self::Scope,
+        node: NodeId,
+    ) -> impl Iterator<Item = (&Self::Id, Lease)>;
     /// The command that takes a lease which has the epoch `instead_of`, or is free.
     fn claim(id: Self::Id, node: NodeId, instead_of: Option<u64>) -> Self::Command;
     /// The command that gives a lease up.
     fn release(id: Self::Id, epoch: u64) -> Self::Command;
-}
-
-/// Every job.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct JobTable(SharedMap<JobId, Job>);
-
-impl JobTable {
-    pub(crate) fn read(rows: &dyn View) -> Self {
-        let mut table = Self::default();
-        for job in JOBS.list(rows, &[], usize::MAX) {
-            table.0.insert(job.id.clone(), job);
-        }
-        table
-    }
-
-    /// A job.
-    #[must_use]
-    pub fn get(&self, id: &JobId) -> Option<&Job> {
-        self.0.get(id)
-    }
-
-    /// Every job, by kind and name.
-    pub fn all(&self) -> impl Iterator<Item = &Job> {
-        self.0.values()
-    }
-
-    /// The jobs of a kind, by name.
-    pub fn of_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Job> {
-        let first = JobId { kind: kind.into(), name: String::new() };
-        self.0.range(first..).map(|(_, job)| job).take_while(move |job| job.id.kind == kind)
-    }
 }
 
 /// The job domain.
@@ -123,22 +102,29 @@ impl Domain for Jobs {
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
-        let due = |job: &Job| {
-            if is_expired(job, tick.now) {
-                return Some(Command { job: job.id.clone(), action: Action::Expire });
-            }
-            let lost = job.lease().filter(|lease| !tick.reachable.contains(&lease.node))?;
-            Some(Self::release(job.id.clone(), lost.epoch))
-        };
-        tick.state.jobs.all().filter_map(due).collect()
+        let jobs = &tick.state.jobs;
+        let lost_nodes = jobs.holders().filter(|node| !tick.reachable.contains(node));
+        let releases = lost_nodes
+            .flat_map(|node| jobs.all_held_by(node))
+            .filter(|job| !is_expired(job, tick.now))
+            .filter_map(|job| Some(Self::release(job.id.clone(), job.lease()?.epoch)));
+
+        let expire = |id: &JobId| Command { job: id.clone(), action: Action::Expire };
+        releases.chain(jobs.expired(tick.now).map(expire)).take(DUE_MAX).collect()
     }
 }
 
 impl Leased for Jobs {
     type Id = JobId;
+    /// A kind.
+    type Scope = &'static str;
 
-    fn leases(state: &State) -> impl Iterator<Item = (&JobId, Lease)> {
-        state.jobs.all().filter_map(|job| Some((&job.id, job.lease()?)))
+    fn leases(
+        state: &State,
+        kind: Self::Scope,
+        node: NodeId,
+    ) -> impl Iterator<Item = (&JobId, Lease)> {
+        state.jobs.held_by(node, kind).filter_map(|job| Some((&job.id, job.lease()?)))
     }
 
     fn claim(job: JobId, node: NodeId, instead_of: Option<u64>) -> Command {
@@ -158,8 +144,9 @@ fn queue(
 ) -> Result<Job, NodeError> {
     check_size(&spec)?;
     let jobs = &tx.state().jobs;
-    if jobs.get(id).is_none() && jobs.of_kind(&id.kind).count() >= JOBS_OF_KIND_MAX {
-        let message = format!("there are {JOBS_OF_KIND_MAX} jobs of the kind {} already", id.kind);
+    let limit = if tx.level < Level::STORE { JOBS_OF_KIND_LEGACY_MAX } else { JOBS_OF_KIND_MAX };
+    if jobs.get(id).is_none() && jobs.count(&id.kind) >= limit {
+        let message = format!("there are {limit} jobs of the kind {} already", id.kind);
         return Err(NodeError::new(ErrorCode::TooManyJobs, message));
     }
     Ok(Job {
@@ -225,12 +212,7 @@ fn on_report(at: LogTime, mut job: Job, epoch: u64, report: Report) -> Result<Jo
 }
 
 fn is_expired(job: &Job, now: LogTime) -> bool {
-    match job.status {
-        Status::Finished { at, .. } => at + job.policy.keep_for <= now,
-        Status::Queued { .. } | Status::Running(_) => {
-            job.policy.deadline.is_some_and(|deadline| deadline <= now)
-        }
-    }
+    job.expires_at().is_some_and(|at| at <= now)
 }
 
 fn expire(at: LogTime, job: Job) -> Option<Job> {
@@ -245,10 +227,10 @@ fn write(tx: &mut Transaction<'_>, id: JobId, job: Option<Job>) {
     let key = key(&[&id.kind, &id.name]);
     if let Some(job) = job {
         JOBS.put(tx, &key, &job);
-        tx.state_mut().jobs.0.insert(id.clone(), job);
+        tx.state_mut().jobs.insert(job);
     } else {
         JOBS.remove(tx, &key);
-        tx.state_mut().jobs.0.remove(&id);
+        tx.state_mut().jobs.remove(&id);
     }
     tx.emit::<Jobs>(vec![id]);
 }

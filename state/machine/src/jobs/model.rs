@@ -123,6 +123,14 @@ impl Job {
         matches!(self.status, Status::Finished { .. })
     }
 
+    /// When it fails for its deadline or, once it is over, is forgotten.
+    pub(super) fn expires_at(&self) -> Option<LogTime> {
+        match self.status {
+            Status::Finished { at, .. } => Some(at + self.policy.keep_for),
+            Status::Queued { .. } | Status::Running(_) => self.policy.deadline,
+        }
+    }
+
     /// What is to be done; `None` for a job of another kind.
     #[must_use]
     pub fn spec<K: JobKind>(&self) -> Option<K::Spec> {

@@ -4,11 +4,11 @@ use alloc::{string::ToString as _, vec::Vec};
 use core::time::Duration;
 
 use proptest::{prelude::*, test_runner::RngSeed};
-use proto::{error::ErrorCode, id::NodeId, time::LogTime};
+use proto::{error::ErrorCode, id::NodeId, level::Level, time::LogTime};
 
 use super::{
-    Action, Command, Job, JobId, JobKind, Jobs, Leased as _, Policy, Report, Status,
-    VALUE_BYTES_MAX, create, put, remove,
+    Action, Command, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind, Jobs, Leased as _, Policy,
+    Report, Status, VALUE_BYTES_MAX, create, put, remove,
 };
 use crate::{Machine, tests::Replica};
 
@@ -123,6 +123,43 @@ fn an_oversized_checkpoint_is_refused_and_an_oversized_output_fails_the_job() {
     assert_eq!(refused.unwrap_err().code, ErrorCode::RequestTooLarge);
     replica.report(epoch, Report::Finished(Ok(large)));
     assert!(matches!(replica.job().unwrap().status, Status::Finished { result: Err(_), .. }));
+}
+
+#[test]
+fn a_kind_outgrows_the_limit_of_released_programs_only_at_level_4() {
+    let mut replica = Replica::default();
+    let numbered = |number: usize| put::<Count>(&number.to_string(), &7, Policy::default());
+    for number in 0..JOBS_OF_KIND_LEGACY_MAX {
+        replica.apply_at::<Jobs>(Level::LIBRARY, &numbered(number)).unwrap();
+    }
+
+    let one_more = numbered(JOBS_OF_KIND_LEGACY_MAX);
+    let refused = replica.apply_at::<Jobs>(Level::LIBRARY, &one_more);
+    assert_eq!(refused.unwrap_err().code, ErrorCode::TooManyJobs);
+    replica.apply_at::<Jobs>(Level::STORE, &one_more).unwrap();
+}
+
+#[test]
+fn jobs_are_found_by_kind_and_holder_and_those_of_every_lost_node_are_released() {
+    let mut replica = Replica::default();
+    for kind in ["a", "b"] {
+        for node in [0, 1, 2, u16::MAX] {
+            let job = JobId { kind: kind.into(), name: node.to_string() };
+            let queue = Command { job: job.clone(), ..put::<Count>("", &7, Policy::default()) };
+            replica.apply::<Jobs>(&queue).unwrap();
+            replica.apply::<Jobs>(&Jobs::claim(job, NodeId(node), None)).unwrap();
+        }
+    }
+    assert_eq!(replica.tick(&[1]), 6);
+
+    let jobs = &replica.machine.state().jobs;
+    let name = |job: &Job| job.id.name.clone();
+    for kind in ["a", "b"] {
+        assert_eq!(jobs.count(kind), 4);
+        assert_eq!(jobs.queued(kind).map(name).collect::<Vec<_>>(), ["0", "2", "65535"]);
+        assert_eq!(jobs.held_by(NodeId(1), kind).map(name).collect::<Vec<_>>(), ["1"]);
+        assert_eq!(jobs.held_by(NodeId(0), kind).count(), 0);
+    }
 }
 
 proptest! {

@@ -217,7 +217,7 @@ fn is_abandoned(state: &State, receiver: &Receiver, now: LogTime) -> bool {
 
 fn create_job(tx: &mut Transaction<'_>, id: ReceiverId) {
     // Never rejected: the spec is small, and there is room for every receiver's job.
-    const { assert!(RECEIVERS_MAX <= jobs::JOBS_OF_KIND_MAX) };
+    const { assert!(RECEIVERS_MAX <= jobs::JOBS_OF_KIND_LEGACY_MAX) };
     let _ = Jobs::apply(tx, jobs::create::<Delivery>(&id.job().name, &id, Policy::default()));
 }
 
