@@ -3,12 +3,11 @@
 //     node bench/nodes.mjs [--sizes 3,15] [--seconds 30] [--far 100,250]
 
 import { readdir, readFile } from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 import { chatToken, ok } from "../harness/chat.mjs";
 import { JoiningCluster, rooms } from "../harness/join.mjs";
-import { until } from "../harness/wait.mjs";
+import { measuredTime, until } from "../harness/wait.mjs";
 import { MeshProxy } from "./nodes/mesh-proxy.mjs";
 
 /** @typedef {import("../harness/node.mjs").StoaNode} StoaNode */
@@ -109,7 +108,7 @@ async function idleCost(node, proxy) {
   const timesBefore = await threadTimes(node);
   const meshBefore = proxy.sent.get(meshPort(node));
 
-  await sleep(seconds * 1_000);
+  await measuredTime(seconds * 1_000);
 
   const mesh = proxy.sent.get(meshPort(node)) - meshBefore;
   let cpu = 0;
@@ -124,7 +123,7 @@ async function idle(sizes) {
   printHead("nodes", "role", "% of a core", "mesh packets sent a second", "relay packets sent a second");
   for (const size of sizes) {
     await withCluster(Array(size).fill({}), async (cluster, proxy) => {
-      await sleep(SETTLE_MS);
+      await measuredTime(SETTLE_MS);
       const leader = await cluster.leader();
       const { nodes } = await asOperator(cluster.all[0], "GET", "/nodes");
       const follower = (role) => nodes.find((member) => member.role === role && member.node !== leader)?.node;
@@ -165,7 +164,7 @@ async function farVoters(roundTrips) {
   for (const roundTrip of roundTrips) {
     await withCluster(Array(3).fill({ STOA_CLUSTER__ROUND_TRIP_MS: `${roundTrip}` }), async (cluster, proxy) => {
       for (const node of cluster.all) proxy.roundTrips.set(meshPort(node), roundTrip);
-      await sleep(SETTLE_MS);
+      await measuredTime(SETTLE_MS);
       const times = await timeWrites(cluster.all, FAR_WRITES);
 
       const leader = cluster.all[(await cluster.leader()) - 1];
@@ -191,7 +190,7 @@ async function farLearner(roundTrips) {
 
     for (const roundTrip of [0, ...roundTrips]) {
       proxy.roundTrips.set(meshPort(learner), roundTrip);
-      await sleep(SETTLE_MS);
+      await measuredTime(SETTLE_MS);
       const near = await timeWrites(voters, NEAR_WRITES);
       const far = await timeWrites([learner], FAR_WRITES);
       printRow(roundTrip, `${near.length + far.length} of ${NEAR_WRITES + FAR_WRITES}`, median(near), median(far));

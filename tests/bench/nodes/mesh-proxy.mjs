@@ -3,6 +3,8 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 
+import { protocolTimer } from "../../harness/wait.mjs";
+
 const HOST = "127.0.0.1";
 
 export class MeshProxy {
@@ -50,7 +52,7 @@ export class MeshProxy {
     const socket = await this.#socketOf(from);
     const send = () => this.#isClosed || socket.send(datagram, to, HOST);
     const roundTrip = Math.max(this.roundTrips.get(from) ?? 0, this.roundTrips.get(to) ?? 0);
-    if (roundTrip > 0) setTimeout(send, roundTrip / 2);
+    if (roundTrip > 0) protocolTimer(roundTrip / 2, send);
     else send();
   }
 }
