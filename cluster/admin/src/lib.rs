@@ -3,12 +3,14 @@
 //!
 //! Codemap: `routes` and `storage_routes` the server; `model` its JSON; `client` requests to it;
 //! `commands` and `storage_commands` what `stoa cluster` does; `backup` backups and their
-//! restoring; `output` what they print; `upgrade` rolling upgrades; `process` status and restart of
-//! a node's process; `monitor` and `monitor_routes` its health and figures; `build_info` the
-//! version line; `site` where a node is; `regions` the nearest nodes, which anybody may ask for.
+//! restoring; `cancellation` of their export; `output` what they print; `upgrade` rolling upgrades;
+//! `process` status and restart of a node's process; `monitor` and `monitor_routes` its health and
+//! figures; `build_info` the version line; `site` where a node is; `regions` the nearest nodes,
+//! which anybody may ask for.
 
 pub mod backup;
 mod build_info;
+mod cancellation;
 mod client;
 pub mod commands;
 mod model;

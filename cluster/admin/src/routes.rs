@@ -37,6 +37,7 @@ use storage_store::{Collection, Store};
 use tokio::io::AsyncReadExt as _;
 
 use crate::{
+    cancellation::{WhileAwaited, run_while_awaited},
     model::{
         AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status, VoterChange,
     },
@@ -244,23 +245,6 @@ impl Admin {
     }
 }
 
-/// Fails once its request is dropped, so that a proxy's retries do not pile up exports.
-struct WhileAwaited<W> {
-    into: W,
-    request: Weak<()>,
-}
-
-impl<W: Write> Write for WhileAwaited<W> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.request.upgrade().ok_or(io::ErrorKind::ConnectionAborted)?;
-        self.into.write(bytes)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.into.flush()
-    }
-}
-
 async fn nodes(State(admin): Shared) -> Json<Status> {
     let hellos = admin.cluster.hellos().await;
     let answering = hellos.keys().copied().collect();
@@ -454,9 +438,7 @@ async fn backup(State(admin): Shared) -> Result<Response, Error> {
         let _is_behind = tokio::time::timeout(CAUGHT_UP_WITHIN, admin.log.linearizable()).await;
     }
 
-    let awaiting = Arc::new(());
-    let request = Arc::downgrade(&awaiting);
-    let written = tokio::task::spawn_blocking(move || admin.write_backup(request)).await;
+    let written = run_while_awaited(move |request| admin.write_backup(request)).await;
     let file = match written {
         Ok(Ok(file)) => tokio::fs::File::from_std(file),
         Ok(Err(error)) => {

@@ -1,0 +1,62 @@
+//! Blocking work that ends when its request is dropped, so that a proxy's retries do not pile up
+//! exports.
+
+use std::{
+    io::{self, Write},
+    sync::{Arc, Weak},
+};
+
+use tokio::task::JoinError;
+
+/// Runs `work` off the reactor. Its argument is alive for as long as this future is.
+pub(crate) async fn run_while_awaited<T: Send + 'static>(
+    work: impl FnOnce(Weak<()>) -> T + Send + 'static,
+) -> Result<T, JoinError> {
+    let awaiting = Arc::new(());
+    let request = Arc::downgrade(&awaiting);
+    tokio::task::spawn_blocking(move || work(request)).await
+}
+
+/// A writer that fails once its request is dropped.
+pub(crate) struct WhileAwaited<W> {
+    pub(crate) into: W,
+    pub(crate) request: Weak<()>,
+}
+
+impl<W: Write> Write for WhileAwaited<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.request.upgrade().ok_or(io::ErrorKind::ConnectionAborted)?;
+        self.into.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.into.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{self, Write as _};
+
+    use futures_util::FutureExt as _;
+    use tokio::sync::oneshot;
+
+    use super::{WhileAwaited, run_while_awaited};
+
+    #[tokio::test]
+    async fn work_writes_only_for_as_long_as_it_is_awaited() {
+        let write = |request| WhileAwaited { into: io::sink(), request }.write_all(b"rows");
+        run_while_awaited(write).await.unwrap().unwrap();
+
+        let (resume, resumed) = oneshot::channel();
+        let (report, written) = oneshot::channel();
+        let dropped = run_while_awaited(move |request| {
+            resumed.blocking_recv().unwrap();
+            report.send(write(request)).unwrap();
+        });
+        assert!(dropped.now_or_never().is_none());
+
+        resume.send(()).unwrap();
+        assert_eq!(written.await.unwrap().unwrap_err().kind(), io::ErrorKind::ConnectionAborted);
+    }
+}
