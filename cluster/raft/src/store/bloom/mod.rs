@@ -1,34 +1,45 @@
 //! Bloom filter over the keys on disk. Most lookups of absent keys are for the idempotency keys of
 //! new messages.
 //!
-//! It has a fixed size and no false negatives. Keys are added as they are written; existing keys
-//! are loaded in the background, and until then it rules out nothing.
+//! It has no false negatives, and grows by layers: when one is full, new keys go into one of twice
+//! its size. Keys are added as they are written; existing keys are loaded in the background, and
+//! until then it rules out nothing.
 
 #[cfg(test)]
 mod tests;
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{
+    OnceLock,
+    atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
+};
 
 use super::cache::Key;
 
-/// Words of the filter, a power of two: 16 MB. With thirty million keys it is wrong about once in
-/// three times, and costs a search then.
-const WORDS: usize = 1 << 21;
-/// Words of one line of the processor's cache: all bits of a key are in one.
+/// Words of the first layer, a power of two: 16 MiB.
+const FIRST_WORDS: usize = 1 << 21;
+/// Together 240 MiB, for 250 million keys; a message has two. The last layer takes all further
+/// ones, and rules out less and less.
+const LAYERS_MAX: usize = 4;
+/// A layer is full at a key for each byte. It then costs a search for 3 % of the absent keys.
+const KEYS_PER_WORD: usize = 8;
+/// Words of one line of the processor's cache: all bits of a key in a layer are in one.
 const LINE_WORDS: usize = 8;
 
 /// The filter of one generation of rows.
 pub(super) struct BloomFilter {
-    words: Vec<AtomicU64>,
+    layers: [OnceLock<Layer>; LAYERS_MAX],
+    first_words: usize,
     is_complete: AtomicBool,
 }
 
 impl BloomFilter {
     /// A filter of nothing; complete when there are no rows yet.
     pub(super) fn new(is_complete: bool) -> Self {
-        let mut words = Vec::new();
-        words.resize_with(WORDS, AtomicU64::default);
-        Self { words, is_complete: AtomicBool::new(is_complete) }
+        Self {
+            layers: Default::default(),
+            first_words: FIRST_WORDS,
+            is_complete: AtomicBool::new(is_complete),
+        }
     }
 
     /// From now on everything there is was shown to it.
@@ -38,11 +49,15 @@ impl BloomFilter {
 
     /// Notes a key that is, or is about to be, on disk.
     pub(super) fn add(&self, key: Key<'_>) {
-        for (word, bit) in places(key) {
-            if let Some(word) = self.words.get(word)
-                && word.load(Ordering::Acquire) & bit == 0
-            {
-                word.fetch_or(bit, Ordering::AcqRel);
+        for (number, layer) in self.layers.iter().enumerate() {
+            let layer = layer.get_or_init(|| Layer::new(self.first_words << number));
+            // Even a false positive will do, because no bit is ever cleared.
+            if layer.contains(key) {
+                return;
+            }
+            if layer.has_room() || number == LAYERS_MAX - 1 {
+                layer.add(key);
+                return;
             }
         }
     }
@@ -50,16 +65,45 @@ impl BloomFilter {
     /// Whether a key is certainly not on disk.
     pub(super) fn is_absent(&self, key: Key<'_>) -> bool {
         self.is_complete.load(Ordering::Acquire)
-            && places(key).any(|(word, bit)| {
-                self.words.get(word).is_some_and(|word| word.load(Ordering::Acquire) & bit == 0)
-            })
+            && !self.layers.iter().map_while(OnceLock::get).any(|layer| layer.contains(key))
     }
 }
 
-/// Three bits of one line, by parts of the hash that do not overlap.
-fn places(key: Key<'_>) -> impl Iterator<Item = (usize, u64)> {
-    let hash = usize::try_from(key.hash).unwrap_or(0);
-    let line = hash % (WORDS / LINE_WORDS);
-    let bits = [hash >> 24, hash >> 36, hash >> 48];
-    bits.into_iter().map(move |bit| (line * LINE_WORDS + (bit / 64) % LINE_WORDS, 1 << (bit % 64)))
+/// A Bloom filter of a fixed size.
+struct Layer {
+    words: Vec<AtomicU64>,
+    keys: AtomicUsize,
+}
+
+impl Layer {
+    fn new(length: usize) -> Self {
+        let mut words = Vec::new();
+        words.resize_with(length, AtomicU64::default);
+        Self { words, keys: AtomicUsize::new(0) }
+    }
+
+    fn has_room(&self) -> bool {
+        self.keys.load(Ordering::Relaxed) < self.words.len() * KEYS_PER_WORD
+    }
+
+    fn add(&self, key: Key<'_>) {
+        self.keys.fetch_add(1, Ordering::Relaxed);
+        for (word, bit) in self.places(key) {
+            word.fetch_or(bit, Ordering::AcqRel);
+        }
+    }
+
+    fn contains(&self, key: Key<'_>) -> bool {
+        self.places(key).all(|(word, bit)| word.load(Ordering::Acquire) & bit != 0)
+    }
+
+    /// Three bits of one line, by parts of the hash that do not overlap.
+    fn places(&self, key: Key<'_>) -> impl Iterator<Item = (&AtomicU64, u64)> {
+        let hash = usize::try_from(key.hash).unwrap_or(0);
+        let line = hash & (self.words.len() / LINE_WORDS - 1);
+        [hash >> 24, hash >> 36, hash >> 48].into_iter().filter_map(move |bit| {
+            let word = self.words.get(line * LINE_WORDS + (bit / 64) % LINE_WORDS)?;
+            Some((word, 1 << (bit % 64)))
+        })
+    }
 }

@@ -20,3 +20,21 @@ fn a_filter_that_has_not_seen_everything_says_nothing() {
     filter.complete();
     assert!(filter.is_absent(Key::new(b"anything")));
 }
+
+#[test]
+fn a_filter_grows_with_its_distinct_keys_and_loses_none_beyond_its_last_layer() {
+    // The first layer is for 2 048 keys, and all are for 30 720.
+    let filter = BloomFilter { first_words: 256, ..BloomFilter::new(true) };
+    let add = |number: u32| filter.add(Key::new(&number.to_be_bytes()));
+    let is_known = |number: &u32| !filter.is_absent(Key::new(&number.to_be_bytes()));
+
+    (0..30_000).map(|number| number % 1_000).for_each(add);
+    assert!(filter.layers[1].get().is_none());
+
+    (0..30_000).for_each(add);
+    let wrong = (30_000..40_000).filter(is_known).count();
+    assert!(wrong < 1_600, "{wrong} of 10000 absent keys were not known as such");
+
+    (30_000..60_000).for_each(add);
+    assert_eq!((0..60_000).filter(is_known).count(), 60_000);
+}
