@@ -125,8 +125,6 @@ struct Inner {
     options: Options,
     /// Held while flushing, or while reading only the disk.
     disk: Mutex<Disk>,
-    /// Shared by exports, and held alone by an import, which replaces the rows that they scan.
-    exporting: RwLock<()>,
     pace: Mutex<FlushState>,
     paced: Condvar,
     failed: AtomicBool,
@@ -135,7 +133,7 @@ struct Inner {
 struct Disk {
     dir: Option<PathBuf>,
     generation: u64,
-    /// Those of the exports in progress.
+    /// Those of the exports that scan this generation.
     undo_logs: Vec<Weak<UndoLog>>,
 }
 
@@ -198,7 +196,6 @@ impl Store {
             spare: Mutex::default(),
             options,
             disk: Mutex::new(disk),
-            exporting: RwLock::default(),
             pace: Mutex::default(),
             paced: Condvar::new(),
             failed: AtomicBool::new(false),
@@ -345,16 +342,17 @@ impl Store {
             (frozen, Arc::clone(&tables.rows))
         };
         let redo = disk.dir.as_ref().map(|dir| redo_path(dir, disk.generation));
-        // Rows are written twice, and then forgotten.
-        let pieces = frozen.len().div_ceil(WRITE_ROWS).saturating_mul(2);
+        let undo_logs: Vec<_> = disk.undo_logs.iter().filter_map(Weak::upgrade).collect();
+        // Rows are written twice, preserved for each export, and then forgotten.
+        let pieces = frozen.len().div_ceil(WRITE_ROWS).saturating_mul(2 + undo_logs.len());
         let pieces = pieces.saturating_add(frozen.pieces());
         let pieces = u32::try_from(pieces).unwrap_or(u32::MAX);
         let mut breaks = FlushPauses::new((&self.inner.pace, &self.inner.paced), time, pieces);
         if let Some(redo) = &redo {
             write_redo(redo, &frozen, WRITE_ROWS, || breaks.take())?;
         }
-        for undo_log in disk.undo_logs.iter().filter_map(Weak::upgrade) {
-            undo_log.preserve(&*rows, &frozen);
+        for undo_log in undo_logs {
+            undo_log.preserve(&*rows, &frozen, || breaks.take());
         }
         let mut changes = frozen.iter();
         loop {

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use proto::level::Level;
 
 use super::{
-    StoreError,
+    StoreError, WRITE_ROWS,
     memtable_rows::Memtable,
     row_file::{FrameReader, FrameWriter},
     rows::Rows,
@@ -47,20 +47,30 @@ impl UndoLog {
     }
 
     /// Saves the rows that `changes` are about to replace. One flush at a time calls this, before
-    /// it writes its first row.
-    pub(super) fn preserve(&self, rows: &dyn Rows, changes: &Memtable) {
-        let run = self.write_run(rows, changes);
+    /// it writes its first row. `pause` is called after each piece of the work.
+    pub(super) fn preserve(&self, rows: &dyn Rows, changes: &Memtable, pause: impl FnMut()) {
+        let run = self.write_run(rows, changes, pause);
         self.new_runs.lock().push(run);
     }
 
-    fn write_run(&self, rows: &dyn Rows, changes: &Memtable) -> Result<u64, StoreError> {
+    fn write_run(
+        &self,
+        rows: &dyn Rows,
+        changes: &Memtable,
+        mut pause: impl FnMut(),
+    ) -> Result<u64, StoreError> {
         let exported_to = self.exported_to.lock().clone();
         let offset = (&self.file).stream_position()?;
 
         let writer = FrameWriter::begin(&self.file, Level::BASE, &())?;
         let mut writer = writer.with_frame_bytes(RUN_FRAME_BYTES);
-        for (key, _) in changes.iter().skip_while(|(key, _)| *key < exported_to.as_slice()) {
-            writer.row(key, rows.get(key)?.as_deref())?;
+        for (number, (key, _)) in (1_usize..).zip(changes.iter()) {
+            if key >= exported_to.as_slice() {
+                writer.row(key, rows.get(key)?.as_deref())?;
+            }
+            if number.is_multiple_of(WRITE_ROWS) {
+                pause();
+            }
         }
         writer.end()?;
         Ok(offset)

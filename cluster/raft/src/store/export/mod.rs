@@ -15,7 +15,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
     FORMAT, FORMAT_KEY, Store, StoreError, caught,
-    generation::{create_empty_generation, generation_path, redo_path, set_current},
+    generation::{create_empty_generation, redo_path, set_current},
     memtable::{Memtables, RowsView},
     row_file::{FrameReader, FrameWriter},
     rows::{Change, MemoryRows, Rows, import_rows},
@@ -31,18 +31,24 @@ const KEY_END: &[u8] = &[0xff];
 /// A key and its value.
 type Row = (Vec<u8>, Vec<u8>);
 
+/// The state that an export writes.
+struct Source {
+    /// The generation that was current when the export began. It outlives an import.
+    rows: Arc<dyn Rows>,
+    undo_log: Arc<UndoLog>,
+}
+
 impl Store {
-    /// Writes every row as it is now, behind a header made of the same state. Writes and flushes
-    /// go on meanwhile; see [`super::undo`].
+    /// Writes every row as it is now, behind a header made of the same state. Writes, flushes
+    /// and imports go on meanwhile; see [`super::undo`].
     pub(crate) fn export<H: Serialize, W: Write>(
         &self,
         into: W,
         header: impl FnOnce(&dyn View) -> H,
     ) -> Result<(W, H), StoreError> {
-        let _exporting = self.inner.exporting.read();
-        let written = self.begin_export(header).and_then(|(undo_log, level, header)| {
+        let written = self.begin_export(header).and_then(|(source, level, header)| {
             let mut writer = FrameWriter::begin(into, level, &header)?;
-            self.write_rows(&mut writer, &undo_log)?;
+            self.write_rows(&mut writer, &source)?;
             Ok((writer.end()?.0, header))
         });
 
@@ -58,7 +64,7 @@ impl Store {
     fn begin_export<H>(
         &self,
         header: impl FnOnce(&dyn View) -> H,
-    ) -> Result<(Arc<UndoLog>, Level, H), StoreError> {
+    ) -> Result<(Source, Level, H), StoreError> {
         let mut disk = self.disk();
         if let Err(error) = self.flush_held(&disk, Duration::ZERO) {
             // What was not flushed is set aside in memory, and the next flush would put other
@@ -74,18 +80,19 @@ impl Store {
         let undo_log = Arc::new(UndoLog::create(disk.dir.as_deref())?);
         disk.undo_logs.retain(|earlier| earlier.strong_count() > 0);
         disk.undo_logs.push(Arc::downgrade(&undo_log));
-        Ok((undo_log, level, header))
+        Ok((Source { rows, undo_log }, level, header))
     }
 
     fn write_rows<W: Write>(
         &self,
         writer: &mut FrameWriter<W>,
-        undo_log: &UndoLog,
+        Source { rows, undo_log }: &Source,
     ) -> Result<(), StoreError> {
         let mut undo = UndoReader::new(undo_log);
         let mut from = Vec::new();
         loop {
-            let slice = self.scan_slice(&from)?;
+            self.check()?;
+            let slice = scan_slice(&**rows, &from)?;
             undo.catch_up(&from)?;
 
             for (key, value) in &slice {
@@ -103,18 +110,6 @@ impl Store {
         Ok(())
     }
 
-    /// The next rows on disk, which a flush may be changing.
-    fn scan_slice(&self, from: &[u8]) -> Result<Vec<Row>, StoreError> {
-        let mut slice = Vec::new();
-        let mut bytes = 0;
-        self.rows_on_disk()?.scan((from, KEY_END), Direction::Up, &mut |key, value| {
-            slice.push((key.to_vec(), value.to_vec()));
-            bytes += key.len() + value.len();
-            if bytes < SLICE_BYTES { ScanControl::Continue } else { ScanControl::Stop }
-        })?;
-        Ok(slice)
-    }
-
     fn rows_on_disk(&self) -> Result<Arc<dyn Rows>, StoreError> {
         let rows = Arc::clone(&self.inner.tables.read().rows);
         // Only now: the rows of a closed store are empty, which would pass for their end.
@@ -125,7 +120,6 @@ impl Store {
     /// Replaces every row by those of a snapshot. They are written beside the old ones and take
     /// their place at once.
     pub(crate) fn import<R: Read, H: DeserializeOwned>(&self, from: R) -> Result<H, StoreError> {
-        let _no_export = self.inner.exporting.write();
         let mut disk = self.disk();
         let (mut reader, header) = FrameReader::begin(from)?;
         let next = disk.generation.saturating_add(1);
@@ -148,18 +142,34 @@ impl Store {
         if let Some(dir) = &disk.dir {
             set_current(dir, next)?;
         }
+
         let mut tables = self.inner.tables.write();
         self.inner.cache.clear();
-        *tables = Memtables::new(rows);
+        let replaced = std::mem::replace(&mut *tables, Memtables::new(rows));
         drop(tables);
+
+        // Exports in progress go on with the old rows, which no flush changes any more.
+        disk.undo_logs.clear();
+        replaced.rows.discard();
         if let Some(dir) = &disk.dir {
             // What stays is removed when the store is next opened.
             let _stays = fs::remove_file(redo_path(dir, disk.generation));
-            let _stays = fs::remove_dir_all(generation_path(dir, disk.generation));
         }
         disk.generation = next;
         Ok(header)
     }
+}
+
+/// The next rows on disk, which a flush may be changing.
+fn scan_slice(rows: &dyn Rows, from: &[u8]) -> Result<Vec<Row>, StoreError> {
+    let mut slice = Vec::new();
+    let mut bytes = 0;
+    rows.scan((from, KEY_END), Direction::Up, &mut |key, value| {
+        slice.push((key.to_vec(), value.to_vec()));
+        bytes += key.len() + value.len();
+        if bytes < SLICE_BYTES { ScanControl::Continue } else { ScanControl::Stop }
+    })?;
+    Ok(slice)
 }
 
 /// Writes the old values of the changed rows up to `last`. Returns whether that key has changed.

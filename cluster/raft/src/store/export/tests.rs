@@ -110,3 +110,31 @@ fn an_export_fails_when_its_store_is_closed() {
     let exported = store.export(Interrupted(Vec::new(), || store.close()), |_| ());
     assert!(matches!(exported, Err(StoreError::Stopped)));
 }
+
+#[test]
+fn an_import_neither_waits_for_an_export_nor_changes_it() {
+    let leader = Store::memory(Options::default());
+    flush(&leader, 10, [(1, Some(2))]);
+    let (snapshot, ()) = leader.export(Vec::new(), |_| ()).unwrap();
+
+    let dir = tempfile::tempdir().unwrap();
+    let old_rows = dir.path().join("rows-0");
+    let (store, _) = Store::open(dir.path(), Options::default()).unwrap();
+    flush(&store, 12_000, (0..100).map(|number| (number, Some(1))));
+    let (at_rest, ()) = store.export(Vec::new(), |_| ()).unwrap();
+
+    let mut snapshot = Some(snapshot);
+    let install = || {
+        if let Some(snapshot) = snapshot.take() {
+            flush(&store, 10, [(50, None)]);
+            store.import::<_, ()>(snapshot.as_slice()).unwrap();
+            flush(&store, 10, [(60, Some(3))]);
+        }
+        assert!(old_rows.exists());
+    };
+    let (file, ()) = store.export(Interrupted(Vec::new(), install), |_| ()).unwrap();
+
+    assert!(file.0 == at_rest);
+    assert!(!old_rows.exists());
+    assert_eq!(store.read(|rows| rows.get(&key(1))).unwrap(), Some(vec![2; 10]));
+}

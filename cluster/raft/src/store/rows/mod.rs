@@ -32,6 +32,8 @@ const BLOCK: u8 = 1;
 const FENCES: &str = "fences";
 /// Blocks in one sled batch; larger ones hold its readers up for longer and are no faster.
 const BATCH_BLOCKS: usize = 64;
+/// A scan tells sled of one access for so many bytes; see [`count_accesses`].
+const ACCESS_BYTES: usize = 4096;
 
 /// Waiting for a file that was closed just now.
 const LOCK_TRIES: u32 = 100;
@@ -58,6 +60,8 @@ pub(super) trait Rows: Send + Sync {
     /// Makes everything written durable.
     fn sync(&self) -> Result<(), StoreError>;
     fn disk_bytes(&self) -> u64;
+    /// Has the files removed when these rows are dropped.
+    fn discard(&self);
 }
 
 /// Writes rows that come from elsewhere than the tables.
@@ -72,9 +76,25 @@ pub(super) struct SledRows {
     db: sled::Db,
     /// The names of the blocks that stay when they are empty.
     fences: sled::Tree,
-    dir: PathBuf,
     filter: Arc<BloomFilter>,
     reader: Option<FilterReader>,
+    /// The last field, so that sled is closed before its files are removed.
+    dir: Folder,
+}
+
+/// The folder of sled's files.
+struct Folder {
+    path: PathBuf,
+    is_discarded: AtomicBool,
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        if *self.is_discarded.get_mut() {
+            // What stays is removed when the store is next opened.
+            let _stays = fs::remove_dir_all(&self.path);
+        }
+    }
 }
 
 /// The thread that shows a filter what was on disk before.
@@ -124,7 +144,8 @@ impl SledRows {
         let filter = Arc::new(BloomFilter::new(is_empty));
         let reader =
             if is_empty { None } else { Some(FilterReader::start(&db, Arc::clone(&filter))?) };
-        Ok(Self { db, fences, dir: dir.to_owned(), filter, reader })
+        let dir = Folder { path: dir.to_owned(), is_discarded: AtomicBool::new(false) };
+        Ok(Self { db, fences, filter, reader, dir })
     }
 
     /// The block that a key is in, if it is anywhere.
@@ -239,11 +260,12 @@ impl FilterReader {
         let (db, stops) = (db.clone(), Arc::clone(&stop));
         let read = move || {
             let mut blocks = db.iter();
-            while let Some(block) = guarded(|| blocks.next().transpose())? {
+            while let Some((name, block)) = guarded(|| blocks.next().transpose())? {
                 if stops.load(Ordering::Acquire) {
                     return Ok(());
                 }
-                for row in Reader::new(&block.1) {
+                count_accesses(&db, &name, &block)?;
+                for row in Reader::new(&block) {
                     filter.add(Key::new(row?.0));
                 }
             }
@@ -258,6 +280,16 @@ impl FilterReader {
         })?;
         Ok(Self { stop, thread })
     }
+}
+
+/// Keeps a long scan from filling the memory. sled evicts from each of the 256 shards of its cache
+/// only at every 64th access, and its iterator accesses a leaf once. So a scan would hold up to
+/// 16 384 leaves beyond the cache's capacity; with these lookups, it holds up to 64 MiB.
+fn count_accesses(db: &sled::Db, name: &[u8], block: &[u8]) -> Result<(), StoreError> {
+    for _ in 0..block.len().div_ceil(ACCESS_BYTES) {
+        guarded(|| db.contains_key(name))?;
+    }
+    Ok(())
 }
 
 fn block_key(key: &[u8]) -> Vec<u8> {
@@ -323,6 +355,7 @@ impl Rows for SledRows {
             if direction == Direction::Down {
                 end = name.to_vec();
             }
+            count_accesses(&self.db, &name, &block)?;
             let mut rows = Reader::new(&block).collect::<Result<Vec<_>, _>>()?;
             rows.retain(|(key, _)| {
                 let is_new = last.as_deref().is_none_or(|last| match direction {
@@ -354,12 +387,16 @@ impl Rows for SledRows {
 
     fn sync(&self) -> Result<(), StoreError> {
         guarded(|| self.db.flush())?;
-        File::open(self.dir.join("db"))?.sync_data()?;
-        Ok(File::open(&self.dir)?.sync_all()?)
+        File::open(self.dir.path.join("db"))?.sync_data()?;
+        Ok(File::open(&self.dir.path)?.sync_all()?)
     }
 
     fn disk_bytes(&self) -> u64 {
         self.db.size_on_disk().unwrap_or_default()
+    }
+
+    fn discard(&self) {
+        self.dir.is_discarded.store(true, Ordering::Release);
     }
 }
 
@@ -410,6 +447,8 @@ impl Rows for MemoryRows {
     fn disk_bytes(&self) -> u64 {
         0
     }
+
+    fn discard(&self) {}
 }
 
 #[cfg(test)]
