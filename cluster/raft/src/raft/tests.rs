@@ -5,7 +5,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mesh::MemoryNetwork;
 use openraft::{
-    StorageError,
+    RaftNetworkFactory, RaftNetworkV2, StorageError,
+    async_runtime::watch::WatchReceiver,
+    network::RPCOption,
     storage::RaftLogStorageExt,
     testing::log::{StoreBuilder, Suite},
 };
@@ -21,6 +23,7 @@ use tokio::sync::{mpsc, watch};
 use super::{
     log_store::LogStore,
     machine::{self, ApplierParts, MachineHost},
+    network::Network,
     snapshot::Snapshots,
     types::{CommandBatch, RaftEntry, Types, log_id_of},
 };
@@ -186,4 +189,29 @@ async fn a_node_whose_rows_missed_the_raise_stops() {
     let (mut failed, patience) = (second.failed(), std::time::Duration::from_secs(30));
     tokio::time::timeout(patience, failed.wait_for(|failed| *failed)).await.unwrap().unwrap();
     assert!(matches!(second.incompatible(), Some(Incompatible::MissedRaise(_))));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_that_a_node_does_not_need_leaves_no_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let network = MemoryNetwork::default();
+    let run = async |id: u16, start| {
+        let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
+        let config = Config { start, link: LinkConfig::Memory(network.clone()), ..alone };
+        crate::start(config, Nothing).await.unwrap().0
+    };
+    let first = run(1, Start::Bootstrap).await;
+    let second = run(2, Start::Join).await;
+    let (meta, snapshot) = first.shared.snapshots.build(&first.shared.store).unwrap();
+    first.add(NodeId(2), Member::default(), Role::Learner).await.unwrap();
+    second.linearizable().await.unwrap();
+
+    let vote = first.shared.raft.metrics().borrow_watched().vote;
+    let mut clients = Network { links: Arc::clone(&first.shared.links), metrics: Arc::default() };
+    let mut client = clients.new_client(2, &Member::default()).await;
+    let snapshot = openraft::Snapshot { meta, snapshot };
+    let option = RPCOption::new(std::time::Duration::from_secs(30));
+    client.full_snapshot(vote, snapshot, std::future::pending(), option).await.unwrap();
+
+    assert!(!second.shared.snapshots.unfinished("received-0").exists());
 }
