@@ -28,19 +28,28 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// A node that was without a quorum for this long has to catch up again.
 const ABSENT_AFTER: Duration = Duration::from_secs(10);
+/// A target that is not reached in this time is replaced. Otherwise a node that took ten minutes to
+/// install a snapshot would be ready while it is ten minutes behind.
+const TARGET_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// The index that a node must apply to count as caught up: what was committed when it reached a
-/// quorum. It stays put while contact lasts, so that lag under load makes no node unready.
+/// quorum. Once reached, it stays put while contact lasts, so that lag under load makes no node
+/// unready.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct CatchUp {
     contact_at: Option<Instant>,
+    target_set_at: Option<Instant>,
     pub(crate) target: u64,
 }
 
 impl CatchUp {
-    fn on_contact(&mut self, now: Instant, committed: u64) {
-        if self.contact_at.replace(now).is_none_or(|before| now >= before + ABSENT_AFTER) {
+    fn on_contact(&mut self, now: Instant, committed: u64, applied: u64) {
+        let was_absent = self.contact_at.replace(now).is_none_or(|at| now >= at + ABSENT_AFTER);
+        let is_old = self.target_set_at.is_some_and(|at| now >= at + TARGET_AGE_MAX);
+
+        if was_absent || (is_old && applied < self.target) {
             self.target = committed;
+            self.target_set_at = Some(now);
         }
     }
 }
@@ -106,7 +115,10 @@ pub(crate) async fn confirm(
     confirmed: watch::Sender<Option<Instant>>,
     catch_up: watch::Sender<CatchUp>,
 ) {
-    let contact = |index| catch_up.send_modify(|state| state.on_contact(clock::instant(), index));
+    let contact = |committed| {
+        let applied = raft.metrics().borrow_watched().last_applied.map_or(0, |id| id.index);
+        catch_up.send_modify(|state| state.on_contact(clock::instant(), committed, applied));
+    };
     loop {
         let asked_at = clock::instant();
         let known = *leader.borrow_and_update();
@@ -140,11 +152,21 @@ mod tests {
     use super::CatchUp;
 
     #[test]
-    fn the_target_moves_only_at_the_first_contact_and_after_an_absence() {
+    fn a_target_that_is_reached_moves_only_after_an_absence() {
         let (began, mut state) = (crate::clock::instant(), CatchUp::default());
-        for (second, committed, target) in [(0, 7, 7), (1, 90, 7), (9, 500, 7), (30, 800, 800)] {
-            state.on_contact(began + Duration::from_secs(second), committed);
+        for (second, committed, target) in [(0, 7, 7), (1, 90, 7), (9, 500, 7), (15, 600, 7), (30, 800, 800)] {
+            state.on_contact(began + Duration::from_secs(second), committed, 7);
             assert_eq!(state.target, target);
         }
+    }
+
+    #[test]
+    fn the_target_follows_the_log_during_a_long_install() {
+        let began = crate::clock::instant();
+        let mut state = CatchUp::default();
+        for second in 0..=605 {
+            state.on_contact(began + Duration::from_secs(second), 1_000 + second, 0);
+        }
+        assert_eq!(state.target, 1_600);
     }
 }
