@@ -37,6 +37,9 @@ use crate::{
 /// Bytes of a connection's read buffer, and so of a request's head without a long token: join
 /// requests travel in the URL.
 const HEAD_BYTES_MAX: usize = 128 * 1024;
+/// Connections that may wait to be accepted. Clients come by thousands when another server fails,
+/// and tokio asks for only 128.
+const BACKLOG: i32 = 4_096;
 /// Open requests are given this long when the listener closes.
 const DRAIN_AFTER_MAX: Duration = Duration::from_secs(10);
 /// The pause after the system ran out of file descriptors or memory.
@@ -68,6 +71,10 @@ pub(crate) async fn serve(
     limits: Limits,
     shutdown: impl Future<Output = ()>,
 ) {
+    if let Err(error) = SockRef::from(&listener).listen(BACKLOG) {
+        tracing::debug!(%error, "the backlog stays as it is");
+    }
+
     let permits = Arc::new(Semaphore::new(limits.connections_max));
     let (open, closing) = (TaskTracker::new(), CancellationToken::new());
     let mut shutdown = std::pin::pin!(shutdown);

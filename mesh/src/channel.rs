@@ -26,6 +26,8 @@ use crate::{
 const WAITING_MAX: usize = 4096;
 /// Maximum number of incoming streams not yet accepted.
 const INCOMING_STREAMS_MAX: usize = 64;
+/// The same for live streams, which an edge moves to another node by thousands.
+const INCOMING_LIVE_STREAMS_MAX: usize = 16_384;
 /// The largest message.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
@@ -161,7 +163,9 @@ impl Channels {
         &self,
         channel: Channel,
     ) -> mpsc::Receiver<(NodeId, NodeStream)> {
-        let (sender, receiver) = mpsc::channel(INCOMING_STREAMS_MAX);
+        let is_live = matches!(channel, Channel::LiveStreams | Channel::HlsRelay);
+        let capacity = if is_live { INCOMING_LIVE_STREAMS_MAX } else { INCOMING_STREAMS_MAX };
+        let (sender, receiver) = mpsc::channel(capacity);
         self.ends().takers.insert(channel.number(), sender);
         receiver
     }

@@ -46,7 +46,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         media::start_shards(&config, &addresses)?;
     let mixer = live_service::worker(&live.worker);
     let playback =
-        EdgePlayback::start(&registry, mixer.as_deref(), live.whep_transcoders, &shards, events);
+        EdgePlayback::start(&registry, mixer.as_deref(), live.transcoders, &shards, events);
 
     let mut http = config.http_settings();
     let tls = Tls::from_files(crate::tls::settings(&config)?).await?;

@@ -1,7 +1,7 @@
 //! Continues a stream from another upstream, without a repeated frame or a jump in time.
 //!
-//! Each upstream has a timeline of its own, and begins with its newest key frame. If that is the
-//! key frame that viewers got last, it tells the offset between the timelines, and the frames that
+//! Each upstream has a timeline of its own, and begins with its newest key frame. If that is one of
+//! the two that viewers got last, it tells the offset between the timelines, and the frames that
 //! they already have are dropped. Any other key frame follows directly on their latest frame,
 //! because players stall at a gap.
 
@@ -20,8 +20,12 @@ const FRAME_US: u64 = 40_000;
 pub struct Splicer {
     /// One moment on the upstream's timeline, and on ours; `None` before its first frame.
     anchor: Option<(Time, Time)>,
-    /// The latest key frame of the video, and our time for it.
-    key_frame: Option<(Bytes, Time)>,
+    /// The latest key frame of the video and the one before, each with our time for it.
+    key_frames: [Option<(Bytes, Time)>; 2],
+    /// The latest key frame was like one of the two before it, as those of a still picture are.
+    is_still: bool,
+    /// Our time for the last picture to be shown, which with B-frames is not the latest one.
+    shown_until: Time,
     video: Track,
     audio: Track,
     opus: Track,
@@ -61,19 +65,28 @@ impl Splicer {
             return self.audio.admit(frame, anchor);
         }
 
-        let is_new = self.video.admit(frame, anchor);
-        if is_new && frame.keyframe {
-            self.key_frame = Some((frame.data.clone(), frame.dts));
+        if !self.video.admit(frame, anchor) {
+            return false;
         }
-        is_new
+        self.shown_until = self.shown_until.max(frame.pts);
+        if frame.keyframe {
+            self.is_still = self.key_frames.iter().flatten().any(|(data, _)| *data == frame.data);
+            let [latest, _] = std::mem::take(&mut self.key_frames);
+            self.key_frames = [Some((frame.data.clone(), frame.dts)), latest];
+        }
+        true
     }
 
     fn time_of_first(&self, frame: &Frame) -> Time {
-        match (&self.key_frame, self.video.latest.max(self.audio.latest)) {
-            (Some((data, at)), _) if frame.keyframe && *data == frame.data => *at,
-            (_, Some(latest)) => Time(latest.0.saturating_add(FRAME_US)),
-            (_, None) => frame.dts,
+        // In a still picture, one like the key frame before is most likely the next.
+        let mut known = self.key_frames.iter().flatten().take(if self.is_still { 1 } else { 2 });
+        if let Some((_, at)) = known.find(|(data, _)| frame.keyframe && *data == frame.data) {
+            return *at;
         }
+
+        let Some(latest) = self.video.latest.max(self.audio.latest) else { return frame.dts };
+        let shown_next = self.shown_until.0.saturating_sub(frame.pts.since(frame.dts));
+        Time(latest.0.max(shown_next).saturating_add(FRAME_US))
     }
 
     /// Whether no track has got beyond what was passed on before.
@@ -146,6 +159,20 @@ mod tests {
         let mut splicer = interrupted_after("K1@0 p1@40 a1@60");
 
         assert_eq!(splice(&mut splicer, "K2@7000 a8@6900 a9@7010 p9@7040"), "K2@100 a9@110 p9@140");
+    }
+
+    #[test]
+    fn an_upstream_that_is_a_key_frame_behind_repeats_nothing() {
+        let mut splicer = interrupted_after("K1@0 p1@40 K2@80");
+
+        assert_eq!(splice(&mut splicer, "K1@500 p1@540 K2@580 p2@620"), "p2@120");
+    }
+
+    #[test]
+    fn the_alternating_key_frames_of_a_still_picture_are_not_taken_for_old_ones() {
+        let mut splicer = interrupted_after("K0@0 K1@40 K0@80");
+
+        assert_eq!(splice(&mut splicer, "K1@500"), "K1@120");
     }
 
     #[test]

@@ -226,6 +226,25 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_of_changes_and_requests_stay_as_running_edges_know_them() {
+        let streams = LinkMessage::Streams { added: vec!["s".into()], removed: Vec::new() };
+        assert_eq!(encode(&streams), b"\x03\x01\x01s\0"[..]);
+
+        let viewer = Some(ViewerId::Address("::1".parse().unwrap()));
+        let disconnected = LinkMessage::Disconnected("s".into(), viewer);
+        assert_eq!(encode(&disconnected), b"\x06\x01s\x01\x01\x03::1"[..]);
+
+        let bytes = b"\x03hls\x01s\x01q\x01\x01r\x01\0\xc0\0\x02\x01";
+        let question: Question = postcard::from_bytes(bytes).unwrap();
+        let AccessRequest { stream, query, referer, address, .. } = question.request().unwrap();
+        assert_eq!((stream, query, referer), ("s", "q", Some("r")));
+        assert_eq!(address, "192.0.2.1".parse().ok());
+
+        let file = live_origin::hls::RelayedFile::from(axum::http::Response::new(Bytes::from("m")));
+        assert_eq!(encode(&file), b"\xc8\x01\x01m"[..]);
+    }
+
+    #[test]
     fn the_bytes_of_media_and_verdicts_stay_as_running_edges_know_them() {
         let video = VideoConfig { codec: VideoCodec::Vp9, record: "v".into(), width: 4, height: 3 };
         let audio =

@@ -41,5 +41,5 @@ mod whep;
 pub use self::{
     egress::worker,
     service::{LiveService, Parts, StartError},
-    settings::Settings,
+    settings::{Settings, TranscoderLimits},
 };

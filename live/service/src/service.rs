@@ -16,6 +16,7 @@ use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_http::{Authenticator, files::Files};
 use platform_log::{LogClient, jobs::Runner};
+use proto::level::Level;
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;
@@ -134,8 +135,7 @@ impl LiveService {
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 
-        let transcoders =
-            Transcoders::new(worker.as_deref()).with_whep_limit(settings.whep_transcoders);
+        let transcoders = Transcoders::new(worker.as_deref()).with_limits(settings.transcoders);
         let guard = TargetGuard::new(egress_private_networks, settings.push_to_targets);
         let context = EgressContext::new(
             worker.clone(),
@@ -308,8 +308,10 @@ async fn start_streams(
     let registry = StreamRegistry::new(streams);
     let hls = Hls::new(registry.clone(), hls);
     tokio::spawn(faults::report(registry.subscribe_faults(), webhooks.clone()));
-    remote_streams::limit_copies(log, &registry);
-    remote_streams::start(mesh, &registry, &hls);
+
+    let levels = log.clone();
+    let upgraded = async move { levels.until_level(Level::STORE).await };
+    remote_streams::start(mesh, &registry, &hls, upgraded);
     control::start(log, &registry).await;
     (registry, hls)
 }

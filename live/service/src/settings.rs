@@ -27,8 +27,8 @@ pub struct Settings {
     pub rtmp: SocketAddr,
     /// Most RTMP connections from one address; 0: no limit.
     pub rtmp_per_address: usize,
-    /// Most streams whose video is transcoded for WHEP viewers; `None`: one for each core.
-    pub whep_transcoders: Option<usize>,
+    /// How many streams are transcoded for WebRTC.
+    pub transcoders: TranscoderLimits,
     /// Whether this node pulls from its own machine and from private networks.
     pub pull_private_networks: bool,
     /// Whether egresses push to them.
@@ -41,4 +41,13 @@ pub struct Settings {
     pub images: PathBuf,
     /// This node's URL for clients; empty: the one that the cluster knows.
     pub public_url: String,
+}
+
+/// How many streams are transcoded for WebRTC at once. Each takes a process.
+#[derive(Clone, Copy, Debug)]
+pub struct TranscoderLimits {
+    /// Video for WHEP viewers; `None`: one for each core.
+    pub whep_video: Option<usize>,
+    /// Audio to Opus; `None`: 64.
+    pub opus: Option<usize>,
 }

@@ -89,7 +89,7 @@ impl Viewings {
         if registry.publisher_of(stream).is_some() {
             return None;
         }
-        registry.remote_streams().get(stream).copied()
+        registry.announced_by(stream)
     }
 
     fn current(&self, stream: &StreamName) -> Option<Arc<Viewing>> {

@@ -16,10 +16,13 @@ pub(super) const DEV_KEY: &str = "secret";
 const READ_BY_EDGES: &[&str] = &[
     "behind_proxy",
     "bind",
+    // It is not read, but the image sets it.
+    "data",
     "drain_s",
     "edge",
     "egress.worker",
     "limit.joins_per_second",
+    "live.opus_transcoders",
     "live.rtmp_per_address",
     "live.rtmps_port",
     "live.streams_max",

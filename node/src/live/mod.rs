@@ -46,7 +46,10 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         egress_buckets: config.egress.buckets.clone(),
         rtmp: config.rtmp(),
         rtmp_per_address: live.rtmp_per_address,
-        whep_transcoders: live.whep_transcoders,
+        transcoders: live_service::TranscoderLimits {
+            whep_video: live.whep_transcoders,
+            opus: live.opus_transcoders,
+        },
         pull_private_networks: live.pull_private_networks || config.dev,
         egress_private_networks: config.egress.private_networks || config.dev,
         push_to_targets: config.egress.push_to_targets,

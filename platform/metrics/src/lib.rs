@@ -227,6 +227,7 @@ metrics! {
         Counter stoa_edge_refused_total(reason) "Refused requests of edges: key, limit or tier."
         Gauge stoa_edge_linked() "1 while this edge has an upstream. Nodes do not have it."
         Counter stoa_edge_failovers_total() "Links of this edge to an upstream, after its first."
+        Counter stoa_edge_pull_failures_total() "Streams that this edge's upstream refused for 7 s."
         Counter stoa_edge_request_failures_total()
             "Requests of this edge for HLS files and approvals that no upstream answered."
     }

@@ -13,7 +13,10 @@ use futures_util::{
 };
 use live_origin::registry::Moderation;
 use proto::id::StreamName;
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::{
+    sync::broadcast::error::RecvError,
+    time::{MissedTickBehavior, interval, timeout},
+};
 
 use super::{EdgeServer, LISTED_MAX, Readiness};
 use crate::wire::{
@@ -77,6 +80,9 @@ impl ServedLink {
                 _ = chain.changed() => self.renew(&mut terms).await?,
                 _ = heartbeats.tick() => self.renew(&mut terms).await?,
                 moderation = moderations.recv() => {
+                    if let Err(RecvError::Lagged(missed)) = moderation {
+                        tracing::warn!(missed, "a slow edge may have missed disconnections");
+                    }
                     // After a lag, the changes that still wait lead to the same bans again.
                     self.message_for(moderation.unwrap_or(Moderation::BansReplaced))
                 }

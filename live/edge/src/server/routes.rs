@@ -105,7 +105,7 @@ async fn open_copy(
     // Nothing is ever read from this socket.
     let upgrade = upgrade.read_buffer_size(0).write_buffer_size(0);
     Ok(upgrade.on_upgrade(move |socket| async move {
-        copy::send(socket, reader, || server.accepts(&key_digest)).await;
+        copy::send(&server, &key_digest, socket, reader).await;
         drop(permit);
     }))
 }

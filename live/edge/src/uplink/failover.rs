@@ -16,17 +16,16 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{
     RETRY_AFTER, UplinkState,
     link::{Link, Requirement},
-    upstream::Upstream,
+    upstream::{Upstream, UpstreamError},
 };
-use crate::wire::HEARTBEAT_EVERY;
+use crate::wire::{HEARTBEAT_EVERY, SILENCE_MAX};
 
 /// An upstream's lead over the next one, so that one that does not answer delays a link by no more.
 const HEAD_START: Duration = Duration::from_millis(400);
 /// Interval for trying the upstreams that come before a ready one.
 const FAIL_BACK_EVERY: Duration = Duration::from_secs(10);
-/// How long the former upstream's count of viewers takes to leave the cluster's sums. Counting them
-/// twice would spoil a stream's peak for good.
-const RECOUNT_AFTER: Duration = Duration::from_secs(2);
+/// The edges behind this one stay while it finds a new link within this time.
+const RELINK_GRACE: Duration = Duration::from_millis(500);
 
 pub(super) async fn stay_linked(state: Arc<UplinkState>) {
     let linked = metrics::gauge!("stoa_edge_linked");
@@ -45,30 +44,52 @@ pub(super) async fn stay_linked(state: Arc<UplinkState>) {
             error = link.run(&state, counts_from) => Err(error),
             better = better_link(&state, upstream.rank) => Ok(better),
         };
+        let recount_after = recount_after(&state);
         link = match outcome {
             Ok(better) => {
                 if better.upstream().rank == upstream.rank {
                     // Behind one balancer the route stays, but pulls must leave the former server.
+                    upstream.drop_connections();
                     state.route.send_modify(|_| {});
                 }
                 better
             }
             Err(error) => {
                 upstream.on_failed(&error);
+                if matches!(error, UpstreamError::Silent(_)) {
+                    upstream.drop_connections();
+                }
                 linked.set(0);
-                replace_link(&state, upstream.rank).await
+                replace_link(&state, upstream.rank, &error).await
             }
         };
         metrics::counter!("stoa_edge_failovers_total").increment(1);
-        counts_from = Instant::now() + RECOUNT_AFTER;
+        counts_from = Instant::now() + recount_after;
     }
 }
 
+/// How long this edge's viewers take to leave the cluster's sums by the present chain, even if its
+/// node has died. Counting them twice would spoil a stream's peak for good.
+fn recount_after(state: &UplinkState) -> Duration {
+    let chain = state.server.chain().unwrap_or_default();
+    SILENCE_MAX + chain.iter().map(|_| HEARTBEAT_EVERY).sum::<Duration>()
+}
+
 /// Finds the successor of a lost link, and cuts the edge off while that takes too long.
-async fn replace_link(state: &UplinkState, lost: usize) -> Link {
-    state.server.set_chain(None);
+async fn replace_link(state: &UplinkState, lost: usize, why: &UpstreamError) -> Link {
+    if matches!(why, UpstreamError::Loop | UpstreamError::TooFar) {
+        // Edges without a way to the cluster must not go on offering their old chains to each
+        // other.
+        state.server.set_chain(None);
+    }
+
     let mut search = pin!(any_link(state, Some(lost)));
-    if let Ok(link) = timeout(BROKEN_FOR_MAX, &mut search).await {
+    if let Ok(link) = timeout(RELINK_GRACE, &mut search).await {
+        return link;
+    }
+
+    state.server.set_chain(None);
+    if let Ok(link) = timeout(BROKEN_FOR_MAX - RELINK_GRACE, &mut search).await {
         return link;
     }
 

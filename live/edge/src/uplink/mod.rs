@@ -27,10 +27,14 @@ use self::upstream::Upstream;
 pub use self::upstream::{UpstreamUrl, UpstreamUrlError};
 use crate::{EdgeServer, wire::EdgeId};
 
-/// Most pulls that connect at once: a failover moves all, and a listener's backlog holds no more.
+/// Most pulls that connect at once. A failover moves all, and many edges share a listener's
+/// backlog.
 const CONNECTING_MAX: usize = 512;
-/// Most requests for HLS files and verdicts in flight, each on a connection; further ones wait.
-const REQUESTS_MAX: usize = 4_096;
+/// Most requests for HLS files in flight, each on a connection; further ones wait. A low-latency
+/// stream holds about two.
+const HLS_REQUESTS_MAX: usize = 16_384;
+/// The same for verdicts, which must not wait behind those.
+const QUESTIONS_MAX: usize = 1_024;
 /// The pause before anything that has failed is tried again.
 const RETRY_AFTER: Duration = Duration::from_millis(250);
 
@@ -65,7 +69,8 @@ struct UplinkState {
     reviews_viewers: AtomicBool,
     is_draining: AtomicBool,
     connecting: Semaphore,
-    requests: Semaphore,
+    hls_requests: Semaphore,
+    questions: Semaphore,
 }
 
 /// The upstream in use, and this edge's tier behind it.
@@ -97,7 +102,8 @@ impl Uplink {
             reviews_viewers: AtomicBool::new(false),
             is_draining: AtomicBool::new(false),
             connecting: Semaphore::new(CONNECTING_MAX),
-            requests: Semaphore::new(REQUESTS_MAX),
+            hls_requests: Semaphore::new(HLS_REQUESTS_MAX),
+            questions: Semaphore::new(QUESTIONS_MAX),
         }));
 
         registry.set_back_end(uplink.0.clone());

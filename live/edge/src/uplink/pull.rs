@@ -57,6 +57,7 @@ impl Pull {
 
             // Also if the upstream has no such stream: its encoder may be moving to another node.
             if self.failing_since.get_or_insert_with(Instant::now).elapsed() >= BROKEN_FOR_MAX {
+                metrics::counter!("stoa_edge_pull_failures_total").increment(1);
                 tracing::info!(stream = %self.publisher.name(), %error, "pull given up");
                 break;
             }

@@ -13,7 +13,10 @@ use live_origin::{
 };
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, timeout, timeout_at},
+};
 
 use super::{RETRY_AFTER, Route, UplinkState};
 use crate::wire::{ADMISSION_PATH, HLS_PATH, Question};
@@ -22,11 +25,12 @@ impl UplinkState {
     /// `None`: no upstream has answered in time.
     async fn request<T: DeserializeOwned>(
         &self,
+        limit: &Semaphore,
         path: &str,
         message: &(impl Serialize + Sync),
     ) -> Option<T> {
         let deadline = Instant::now() + BROKEN_FOR_MAX;
-        let _permit = timeout_at(deadline, self.requests.acquire()).await.ok()?;
+        let _permit = timeout_at(deadline, limit.acquire()).await.ok()?;
 
         let mut routes = self.route.subscribe();
         loop {
@@ -51,7 +55,7 @@ impl UplinkState {
 impl RemoteOrigins for UplinkState {
     fn fetch<'a>(&'a self, _: NodeId, target: &'a str) -> BoxFuture<'a, Option<RelayedFile>> {
         Box::pin(async move {
-            let answer = self.request(HLS_PATH, &target).await;
+            let answer = self.request(&self.hls_requests, HLS_PATH, &target).await;
             // With `None`, this edge would cut segments itself, under names that no other has.
             Some(answer.unwrap_or_else(|| failed(StreamError::NoUpstream.into())))
         })
@@ -65,7 +69,8 @@ impl BackEnd for UplinkState {
 
     fn ask<'a>(&'a self, request: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict> {
         Box::pin(async move {
-            let verdict = self.request(ADMISSION_PATH, &Question::about(request)).await;
+            let question = Question::about(request);
+            let verdict = self.request(&self.questions, ADMISSION_PATH, &question).await;
             verdict.unwrap_or_else(|| failed(Verdict::FailedClosed))
         })
     }

@@ -6,7 +6,10 @@ use futures_util::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode, Upgraded, Url, header};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use tokio::time::{error::Elapsed, timeout};
+use tokio::{
+    sync::watch,
+    time::{error::Elapsed, timeout},
+};
 use tokio_tungstenite::{
     WebSocketStream,
     tungstenite::{
@@ -75,24 +78,26 @@ pub(super) struct Upstream {
     pub(super) rank: usize,
     pub(super) url: UpstreamUrl,
     key: String,
-    client: Client,
+    /// For WebSockets, so that a balancer chooses again for each.
+    unpooled: Client,
+    pooled: watch::Sender<Client>,
     /// What was last logged about it, so that retries do not fill the log.
     fault: Mutex<Option<String>>,
 }
 
 impl Upstream {
     pub(super) fn all(urls: Vec<UpstreamUrl>, key: &str) -> reqwest::Result<Vec<Arc<Self>>> {
-        // Only HTTP/1 upgrades to a WebSocket.
-        let client = platform_outbound::client_builder()
-            .http1_only()
-            .connect_timeout(SILENCE_MAX)
-            .pool_idle_timeout(IDLE_MAX)
-            .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
-            .build()?;
-
+        let unpooled = client(0)?;
+        let pooled = client(IDLE_CONNECTIONS_MAX)?;
         let upstream = |(rank, url)| {
-            let client = client.clone();
-            Arc::new(Self { rank, url, key: key.to_owned(), client, fault: Mutex::default() })
+            Arc::new(Self {
+                rank,
+                url,
+                key: key.to_owned(),
+                unpooled: unpooled.clone(),
+                pooled: watch::Sender::new(pooled.clone()),
+                fault: Mutex::default(),
+            })
         };
         Ok(urls.into_iter().enumerate().map(upstream).collect())
     }
@@ -100,7 +105,7 @@ impl Upstream {
     /// Opens a WebSocket, for an edge in `tier`.
     pub(super) async fn connect(&self, path: &str, tier: usize) -> Result<Socket, UpstreamError> {
         let request = self
-            .request(Method::GET, path, tier)
+            .request(&self.unpooled, Method::GET, path, tier)
             .header(header::CONNECTION, "upgrade")
             .header(header::UPGRADE, "websocket")
             .header(header::SEC_WEBSOCKET_VERSION, "13")
@@ -123,9 +128,26 @@ impl Upstream {
         tier: usize,
         message: &(impl Serialize + Sync),
     ) -> Result<T, UpstreamError> {
-        let request = self.request(Method::POST, path, tier).timeout(ANSWERS_WITHIN);
-        let response = send(request.body(wire::encode(message)), StatusCode::OK).await?;
-        postcard::from_bytes(&response.bytes().await?).map_err(|_| UpstreamError::Malformed)
+        let mut pooled = self.pooled.subscribe();
+        let request = self.request(&pooled.borrow_and_update(), Method::POST, path, tier);
+        let request = request.timeout(ANSWERS_WITHIN).body(wire::encode(message));
+        let answering = async {
+            let body = send(request, StatusCode::OK).await?.bytes().await?;
+            postcard::from_bytes(&body).map_err(|_| UpstreamError::Malformed)
+        };
+        tokio::select! {
+            answer = answering => answer,
+            _ = pooled.changed() => Err(UpstreamError::Closed),
+        }
+    }
+
+    /// Fails the posts in flight, and uses new connections from now on. Behind a balancer, the old
+    /// ones may lead to a server that is frozen.
+    pub(super) fn drop_connections(&self) {
+        match client(IDLE_CONNECTIONS_MAX) {
+            Ok(client) => drop(self.pooled.send_replace(client)),
+            Err(error) => tracing::warn!(%error, "the connections to an upstream stay in use"),
+        }
     }
 
     /// Logs why there is no link to it, unless that is known.
@@ -146,10 +168,21 @@ impl Upstream {
         tracing::info!(upstream = %self.url, "linked to upstream");
     }
 
-    fn request(&self, method: Method, path: &str, tier: usize) -> RequestBuilder {
-        let request = self.client.request(method, format!("{}{path}", self.url));
+    fn request(&self, client: &Client, method: Method, path: &str, tier: usize) -> RequestBuilder {
+        let request = client.request(method, format!("{}{path}", self.url));
         request.bearer_auth(&self.key).header(wire::TIER_HEADER, tier)
     }
+}
+
+fn client(idle_connections_max: usize) -> reqwest::Result<Client> {
+    // Only HTTP/1 upgrades to a WebSocket. The environment's proxies are not meant for media.
+    platform_outbound::client_builder()
+        .http1_only()
+        .no_proxy()
+        .connect_timeout(SILENCE_MAX)
+        .pool_idle_timeout(IDLE_MAX)
+        .pool_max_idle_per_host(idle_connections_max)
+        .build()
 }
 
 async fn send(request: RequestBuilder, expected: StatusCode) -> Result<Response, UpstreamError> {

@@ -80,8 +80,8 @@ use crate::{clock::Clock, supervisor::TranscoderPool};
 const FAULTS_MAX: usize = 1_024;
 /// Most bans and disconnections that wait for an edge; beyond it the edge gets all bans again.
 const MODERATIONS_MAX: usize = 1_024;
-/// Least time between two passes over all streams for expired ones, while there is room.
-const SWEEP_GAP_MIN: Duration = Duration::from_secs(1);
+/// Least time between two passes over all streams for expired ones.
+const SWEEP_GAP_MIN: Duration = Duration::from_millis(250);
 
 /// Configuration of the registry.
 #[derive(Clone, Debug)]
@@ -323,7 +323,7 @@ impl StreamRegistry {
     ) -> Result<Arc<Stream>, StreamError> {
         let now = self.shared.clock.now();
         let is_due = self.shared.swept_at.lock().is_none_or(|at| now.since(at) >= SWEEP_GAP_MIN);
-        if is_due || streams.len() >= self.shared.config.streams_max {
+        if is_due {
             self.sweep(streams);
         }
 

@@ -4,6 +4,7 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
 use rustls::ServerConfig;
+use socket2::SockRef;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::Semaphore,
@@ -18,6 +19,9 @@ use crate::StreamRegistry;
 /// Connections besides the registry's viewers and publishers, which are still saying what they
 /// want.
 const HANDSHAKES_MAX: usize = 5_000;
+/// Connections that may wait to be accepted. Players come by thousands when another server fails,
+/// and tokio asks for only 128.
+const BACKLOG: i32 = 4_096;
 /// Before the next try when no connection can be taken: most often there are no more file
 /// descriptors.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
@@ -69,6 +73,10 @@ impl RtmpServer {
         Serve: Fn(TcpStream, IpAddr, StreamRegistry) -> Served,
         Served: Future<Output = ()> + Send + 'static,
     {
+        if let Err(error) = SockRef::from(&listener).listen(BACKLOG) {
+            tracing::debug!(%error, "the backlog stays as it is");
+        }
+
         let mut connections = JoinSet::new();
         loop {
             let accepted = tokio::select! {

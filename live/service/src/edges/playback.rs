@@ -14,6 +14,7 @@ use sfu_shard::{Events, ShardHandle};
 use tokio::sync::mpsc;
 
 use crate::{
+    TranscoderLimits,
     live_to_rtp::Transcoders,
     streams::visit,
     whep::{Whep, refusal_of},
@@ -27,17 +28,16 @@ pub struct EdgePlayback {
 }
 
 impl EdgePlayback {
-    /// Takes over the media threads. `mixer` transcodes the video of up to `transcoders` streams,
-    /// by default of one for each core.
+    /// Takes over the media threads. `mixer` is the program that transcodes.
     #[must_use]
     pub fn start(
         registry: &StreamRegistry,
         mixer: Option<&Path>,
-        transcoders: Option<usize>,
+        limits: TranscoderLimits,
         shards: &[ShardHandle],
         events: Events,
     ) -> Self {
-        let transcoders = Transcoders::new(mixer).with_whep_limit(transcoders);
+        let transcoders = Transcoders::new(mixer).with_limits(limits);
         let (whep, mut for_rooms) = Whep::start(registry.clone(), transcoders, shards, events);
 
         // An edge has no rooms, but a full queue would hold up the events of viewers.

@@ -32,9 +32,10 @@ use self::{
     compatibility::{AudioProbe, VideoFitness},
     video::VideoRoute,
 };
+use crate::TranscoderLimits;
 
-/// Streams whose audio is transcoded to Opus at once: each is a process. Further ones are sent
-/// without audio.
+/// Streams whose audio is transcoded to Opus at once, by default: each is a process. Further ones
+/// are sent without audio.
 const OPUS_TRANSCODERS_MAX: usize = 64;
 /// A publisher that can send Opus does so this soon after it is requested.
 const OPUS_WITHIN: Duration = Duration::from_millis(300);
@@ -65,10 +66,13 @@ impl Transcoders {
         }
     }
 
-    /// Sets for how many streams of WHEP viewers video is transcoded, if there is a setting.
-    pub(crate) fn with_whep_limit(mut self, limit: Option<usize>) -> Self {
-        if let Some(limit) = limit {
+    /// Applies the limits that are set.
+    pub(crate) fn with_limits(mut self, limits: TranscoderLimits) -> Self {
+        if let Some(limit) = limits.whep_video {
             self.whep_video = TranscoderPool::new(self.mixer.as_deref(), limit);
+        }
+        if let Some(limit) = limits.opus {
+            self.opus = TranscoderPool::new(self.mixer.as_deref(), limit);
         }
         self
     }

@@ -21,11 +21,7 @@ use live_origin::{
     registry::{RemotePull, StreamError},
 };
 use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
-use platform_log::LogClient;
-use proto::{
-    id::{NodeId, StreamName},
-    level::Level,
-};
+use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{mpsc, watch},
@@ -40,11 +36,15 @@ use crate::announcement;
 
 /// The nodes' channel for this.
 const LIVE: Channel = Channel::LiveStreams;
-/// Most streams pulled from other nodes. All may be on one link, whose other users need streams
-/// too.
-const COPIES_MAX: usize = 12_000;
+/// Most streams pulled from other nodes. All may be on one link, together with the requests for
+/// HLS, and quinn holds back up to an eighth of a link's streams.
+const COPIES_MAX: usize = 8_000;
 /// The same while the cluster may have nodes of release 0.2, whose links carry 1024 streams.
 const RELEASED_COPIES_MAX: usize = 500;
+/// So many pulls begin at once, and the next ones after this pause: the other node drops what it
+/// cannot dispatch, and raft's streams would be among that.
+const PULL_BURST_MAX: usize = 256;
+const PULL_BURST_GAP: Duration = Duration::from_millis(25);
 /// A message may be lost, so everything is announced again this often.
 const ANNOUNCE_EVERY: Duration = Duration::from_secs(10);
 /// A node without streams repeats that for this long only, so that an idle cluster is quiet.
@@ -65,8 +65,14 @@ enum StreamMessage {
     Ended,
 }
 
-/// Serves streams of this node to others, and those of others here.
-pub(crate) fn start(mesh: &Mesh, registry: &StreamRegistry, hls: &Hls) {
+/// Serves streams of this node to others, and those of others here. `upgraded` ends when the
+/// cluster can have no more nodes of release 0.2.
+pub(crate) fn start(
+    mesh: &Mesh,
+    registry: &StreamRegistry,
+    hls: &Hls,
+    upgraded: impl Future<Output = ()> + Send + 'static,
+) {
     let (known, announcements) = watch::channel(Announcements::new());
     tokio::spawn(announce(mesh.clone(), registry.clone()));
     tokio::spawn(receive_announcements(
@@ -82,18 +88,16 @@ pub(crate) fn start(mesh: &Mesh, registry: &StreamRegistry, hls: &Hls) {
     tokio::spawn(claims::serve(mesh.incoming_streams(Channel::Publishers), registry.clone()));
     tokio::spawn(claims::settle_duplicates(mesh.clone(), registry.clone(), announcements));
 
-    hls.set_remote_origins(Arc::new(HlsClient::new(mesh.clone())));
+    let hls_client = Arc::new(HlsClient::new(mesh.clone()));
+    hls.set_remote_origins(hls_client.clone());
     tokio::spawn(hls_relay::serve(mesh.incoming_streams(Channel::HlsRelay), hls.clone()));
-}
 
-/// Keeps the pulls of this node within what the links to the others carry.
-pub(crate) fn limit_copies(log: &LogClient, registry: &StreamRegistry) {
     registry.set_copies_max(RELEASED_COPIES_MAX);
-    let log = log.clone();
     let registry = registry.clone();
     tokio::spawn(async move {
-        log.until_level(Level::STORE).await;
+        upgraded.await;
         registry.set_copies_max(COPIES_MAX);
+        hls_client.raise_limit();
     });
 }
 
@@ -224,7 +228,13 @@ async fn send_stream(registry: &StreamRegistry, mut line: NodeStream) -> Result<
 
 /// Fetches what is wanted here. The hub sees to it that there are not too many.
 async fn fetch_all(mesh: Mesh, mut fetches: mpsc::Receiver<RemotePull>) {
+    let mut burst = 0;
     while let Some(fetch) = fetches.recv().await {
+        burst = (burst + 1) % PULL_BURST_MAX;
+        if burst == 0 {
+            sleep(PULL_BURST_GAP).await;
+        }
+
         let mesh = mesh.clone();
         tokio::spawn(async move {
             let (stream, from) = (fetch.into.name().clone(), fetch.from.0);

@@ -27,6 +27,9 @@ use crate::{
     },
 };
 
+/// Connections that may wait to be accepted. Clients come by thousands when another server fails,
+/// and tokio asks for only 128.
+const BACKLOG: i32 = 4_096;
 /// Connections beyond the node's quota of allocations: room for those still in their handshake.
 const HANDSHAKES_MAX: usize = 4_096;
 /// The time for the PROXY header, the TLS handshake and the first bytes together.
@@ -53,7 +56,10 @@ pub(super) struct Port {
 impl Port {
     pub(super) async fn bind(&self) -> Result<TcpListener, Error> {
         let setting = if self.is_https { "tls.port" } else { "turn.tcp_port" };
-        TcpListener::bind(self.address).await.map_err(|e| Error::Bind(setting, self.address, e))
+        let failed = |error| Error::Bind(setting, self.address, error);
+        let listener = TcpListener::bind(self.address).await.map_err(failed)?;
+        SockRef::from(&listener).listen(BACKLOG).map_err(failed)?;
+        Ok(listener)
     }
 }
 
