@@ -154,7 +154,9 @@ mod tests {
     #[test]
     fn a_target_that_is_reached_moves_only_after_an_absence() {
         let (began, mut state) = (crate::clock::instant(), CatchUp::default());
-        for (second, committed, target) in [(0, 7, 7), (1, 90, 7), (9, 500, 7), (15, 600, 7), (30, 800, 800)] {
+        for (second, committed, target) in
+            [(0, 7, 7), (1, 90, 7), (9, 500, 7), (15, 600, 7), (30, 800, 800)]
+        {
             state.on_contact(began + Duration::from_secs(second), committed, 7);
             assert_eq!(state.target, target);
         }
