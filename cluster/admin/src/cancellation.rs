@@ -6,15 +6,25 @@ use std::{
     sync::{Arc, Weak},
 };
 
-use tokio::task::JoinError;
+use tokio::{sync::Mutex, task::JoinError};
 
-/// Runs `work` off the reactor. Its argument is alive for as long as this future is.
+/// Held by the work that runs. Work notices a dropped request only when it writes, and an export
+/// may first wait minutes for a snapshot to be installed.
+static TURN: Mutex<()> = Mutex::const_new(());
+
+/// Runs `work` off the reactor, one at a time. Its argument lives as long as this future.
 pub(crate) async fn run_while_awaited<T: Send + 'static>(
     work: impl FnOnce(Weak<()>) -> T + Send + 'static,
 ) -> Result<T, JoinError> {
+    let turn = TURN.lock().await;
     let awaiting = Arc::new(());
     let request = Arc::downgrade(&awaiting);
-    tokio::task::spawn_blocking(move || work(request)).await
+
+    let running = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        work(request)
+    });
+    running.await
 }
 
 /// A writer that fails once its request is dropped.
@@ -41,7 +51,7 @@ mod tests {
     use futures_util::FutureExt as _;
     use tokio::sync::oneshot;
 
-    use super::{WhileAwaited, run_while_awaited};
+    use super::{TURN, WhileAwaited, run_while_awaited};
 
     #[tokio::test]
     async fn work_writes_only_for_as_long_as_it_is_awaited() {
@@ -55,6 +65,7 @@ mod tests {
             report.send(write(request)).unwrap();
         });
         assert!(dropped.now_or_never().is_none());
+        assert!(TURN.try_lock().is_err());
 
         resume.send(()).unwrap();
         assert_eq!(written.await.unwrap().unwrap_err().kind(), io::ErrorKind::ConnectionAborted);

@@ -213,5 +213,7 @@ async fn a_snapshot_that_a_node_does_not_need_leaves_no_file() {
     let option = RPCOption::new(std::time::Duration::from_secs(30));
     client.full_snapshot(vote, snapshot, std::future::pending(), option).await.unwrap();
 
-    assert!(!second.shared.snapshots.unfinished("received-0").exists());
+    for file in std::fs::read_dir(dir.path().join("2/snapshot")).unwrap() {
+        assert_ne!(file.unwrap().path().extension(), Some("tmp".as_ref()));
+    }
 }

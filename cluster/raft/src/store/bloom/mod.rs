@@ -50,6 +50,7 @@ impl BloomFilter {
     /// Notes a key that is, or is about to be, on disk.
     pub(super) fn add(&self, key: Key<'_>) {
         for (number, layer) in self.layers.iter().enumerate() {
+            // Zeroing a new layer holds up the caller, once for each layer.
             let layer = layer.get_or_init(|| Layer::new(self.first_words << number));
             // Even a false positive will do, because no bit is ever cleared.
             if layer.contains(key) {

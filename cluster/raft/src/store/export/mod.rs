@@ -46,18 +46,26 @@ impl Store {
         into: W,
         header: impl FnOnce(&dyn View) -> H,
     ) -> Result<(W, H), StoreError> {
-        let written = self.begin_export(header).and_then(|(source, level, header)| {
-            let mut writer = FrameWriter::begin(into, level, &header)?;
-            self.write_rows(&mut writer, &source)?;
-            Ok((writer.end()?.0, header))
-        });
+        let begun = self.begin_export(header);
+        let (source, level, header) = begun.inspect_err(|error| self.note_damage(error))?;
 
-        if matches!(written, Err(StoreError::Sled(_) | StoreError::Panicked)) {
-            // No later snapshot would get past these rows either: they are rebuilt at the next
-            // start.
+        let mut writer = FrameWriter::begin(into, level, &header)?;
+        if let Err(error) = self.write_rows(&mut writer, &source) {
+            // Damage in rows that an import has replaced says nothing about the new ones.
+            let is_current = Arc::ptr_eq(&source.rows, &self.inner.tables.read().rows);
+            if is_current {
+                self.note_damage(&error);
+            }
+            return Err(error);
+        }
+        Ok((writer.end()?.0, header))
+    }
+
+    /// No later snapshot would get past damaged rows either: they are rebuilt at the next start.
+    fn note_damage(&self, error: &StoreError) {
+        if matches!(error, StoreError::Sled(_) | StoreError::Panicked) {
             self.suspect();
         }
-        written
     }
 
     /// Brings the disk up to date, and has every later flush preserve what it replaces.

@@ -34,6 +34,8 @@ const FENCES: &str = "fences";
 const BATCH_BLOCKS: usize = 64;
 /// A scan tells sled of one access for so many bytes; see [`count_accesses`].
 const ACCESS_BYTES: usize = 4096;
+/// A scan of up to this size, such as a page of history, is spared those lookups.
+const SHORT_SCAN_BYTES: usize = 32 << 10;
 
 /// Waiting for a file that was closed just now.
 const LOCK_TRIES: u32 = 100;
@@ -284,7 +286,7 @@ impl FilterReader {
 
 /// Keeps a long scan from filling the memory. sled evicts from each of the 256 shards of its cache
 /// only at every 64th access, and its iterator accesses a leaf once. So a scan would hold up to
-/// 16 384 leaves beyond the cache's capacity; with these lookups, it holds up to 64 MiB.
+/// 16 384 leaves beyond the cache's capacity; with these lookups, it holds about 64 MiB.
 fn count_accesses(db: &sled::Db, name: &[u8], block: &[u8]) -> Result<(), StoreError> {
     for _ in 0..block.len().div_ceil(ACCESS_BYTES) {
         guarded(|| db.contains_key(name))?;
@@ -346,6 +348,7 @@ impl Rows for SledRows {
         let (mut upwards, mut end) = (self.db.range::<&[u8], _>(range), block_key(to));
         // Blocks may be cut while this reads: a row that was seen already is not shown again.
         let mut last: Option<Vec<u8>> = None;
+        let mut scanned_bytes = 0;
         // Only sled is guarded: what `visit` throws is the machine's.
         while let Some((name, block)) = match direction {
             Direction::Up => guarded(|| upwards.next().transpose())?,
@@ -355,7 +358,11 @@ impl Rows for SledRows {
             if direction == Direction::Down {
                 end = name.to_vec();
             }
-            count_accesses(&self.db, &name, &block)?;
+            scanned_bytes += block.len();
+            if scanned_bytes > SHORT_SCAN_BYTES {
+                count_accesses(&self.db, &name, &block)?;
+            }
+
             let mut rows = Reader::new(&block).collect::<Result<Vec<_>, _>>()?;
             rows.retain(|(key, _)| {
                 let is_new = last.as_deref().is_none_or(|last| match direction {
