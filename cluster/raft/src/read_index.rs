@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::raft::Raft;
 
-/// A little more than the time between two heartbeats in one region.
+/// A little more than the time between two heartbeats in one region. Polls among far voters still
+/// cause heartbeats: a longer time would delay the news that the majority is lost.
 const RECENT_WITHIN: Duration = Duration::from_millis(100);
 
 /// When the majority must have confirmed the leader. It is the request of

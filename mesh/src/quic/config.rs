@@ -33,8 +33,11 @@ const KEEP_ALIVE: Duration = Duration::from_millis(500);
 /// Bytes of one stream, and of one connection, that the other side may send ahead.
 const STREAM_WINDOW: u32 = 8 << 20;
 const CONNECTION_WINDOW: u32 = 32 << 20;
-/// Each live stream that a node pulls takes one. quinn keeps half a megabyte of tables for so many.
-const STREAMS_MAX: u32 = 14_000;
+/// Streams that the other side may have open. quinn allocates their tables before the handshake.
+const STREAMS_MAX: u32 = 1024;
+/// The same on a member's bulk connection, where each pulled live stream takes one. Their tables
+/// take half a megabyte, which no stranger may cost.
+pub(super) const BULK_STREAMS_MAX: u32 = 14_000;
 /// The server name in a probe, which no certificate has.
 pub(super) const ANY_NODE: &str = "any.stoa";
 

@@ -29,7 +29,7 @@ use tokio::{
 
 pub use self::config::{QuicError, check_identity};
 use self::{
-    config::{Configs, configs, is_certified, negotiated_level},
+    config::{BULK_STREAMS_MAX, Configs, configs, is_certified, negotiated_level},
     dial::canonical,
     failures::{DialFailures, Refusals, reason},
 };
@@ -265,6 +265,8 @@ impl Links {
         if lane == ConnectionClass::Main {
             self.last_seen.lock().insert(node, canonical(connection.remote_address()));
             self.count(node, true);
+        } else {
+            connection.set_max_concurrent_bi_streams(BULK_STREAMS_MAX.into());
         }
         let (level, mut levels) = (negotiated_level(&connection), self.levels.subscribe());
         tokio::select! {

@@ -181,7 +181,8 @@ impl RaftNetworkV2<Types> for Client {
         Box::pin(async move {
             let heartbeat = if self.heartbeats.is_some() { input.next().await } else { None };
             if heartbeat.as_ref().is_some_and(|request| !self.admit_heartbeat(request)) {
-                // To raft it is lost. An invented answer would make a dead node look reached.
+                // To openraft it is lost, and worth a warning that the log hides by default. An
+                // invented answer would make a dead node look reached.
                 return Ok(stream::empty().boxed());
             }
 

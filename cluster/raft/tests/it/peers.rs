@@ -15,6 +15,23 @@ async fn linked(node: &Node, count: usize) -> Vec<u64> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_member_opens_more_live_streams_than_the_handshake_allows() {
+    let site = Site::new();
+    let nodes = site.cluster(2).await;
+    let mut open = Vec::new();
+    for (from, to) in [(0, 1), (1, 0)] {
+        let origin = nodes[to].handle.mesh();
+        let mesh = nodes[from].handle.mesh();
+        let mut incoming = origin.incoming_streams(Channel::LiveStreams);
+        for _ in 0..1_100 {
+            let stream = timeout(PATIENCE, mesh.open_stream(origin.node(), Channel::LiveStreams));
+            open.push(stream.await.unwrap().unwrap());
+            open.push(timeout(PATIENCE, incoming.recv()).await.unwrap().unwrap().1);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn every_node_is_linked_to_every_other_and_notices_when_one_goes_and_comes() {
     let site = Site::new();
     let mut nodes = site.cluster(3).await;
