@@ -15,6 +15,7 @@ use std::{
 use parking_lot::Mutex;
 use platform_http::Error;
 use platform_log::jobs::JobQueue;
+use proto::error::{ErrorCode, NodeError};
 use serde::{Serialize, de::DeserializeOwned};
 use state_machine::jobs::{Command, Job};
 
@@ -42,10 +43,20 @@ impl<T: Serialize + 'static> SavedJobs<T> {
         jobs
     }
 
-    /// Refuses a new job if there are `per_node` for each node that could run them.
-    pub(crate) fn check_capacity(&self, name: &str, per_node: usize) -> Result<(), Error> {
-        let is_full = || self.queue.count() >= per_node * self.queue.log().reachable().len();
-        if self.queue.job(name).is_none() && is_full() { Err(Error::Overloaded) } else { Ok(()) }
+    /// Refuses a new job if there are `per_node`, the value of `key`, for each node that could run
+    /// them.
+    pub(crate) fn check_capacity(
+        &self,
+        name: &str,
+        key: &str,
+        per_node: usize,
+    ) -> Result<(), Error> {
+        let limit = per_node * self.queue.log().reachable().len();
+        if self.queue.count() < limit || self.queue.job(name).is_some() {
+            return Ok(());
+        }
+        let cause = format!("{key} is reached: {per_node} for each node, {limit} in all");
+        Err(NodeError::new(ErrorCode::TooManyJobs, cause).into())
     }
 
     /// Applies a command durably, and returns the job as it was before.

@@ -112,7 +112,7 @@ impl LiveService {
     /// The RTMP port is taken, or recordings or saved jobs cannot be read.
     pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
-        let Settings { data, keys, pull_private_networks, egress_private_networks, .. } = settings;
+        let Settings { data, keys, pull_private_networks, pulls_max, recorded_max, .. } = settings;
         let listener = listen(settings.rtmp).await?;
         let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
@@ -129,14 +129,15 @@ impl LiveService {
         let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
         let recordings = &files.recordings;
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
-        let jobs = RecordingJobs::open(&log, &registry, recordings, thumbnailer, &data);
+        let jobs =
+            RecordingJobs::open(&log, &registry, recordings, thumbnailer, &data, recorded_max);
         let jobs = jobs.map_err(doing("reading recording.json"))?;
         let joins = Joins::start(&log, recordings);
-        let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks);
+        let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks, pulls_max);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
 
         let transcoders = Transcoders::new(worker.as_deref()).with_limits(settings.transcoders);
-        let guard = TargetGuard::new(egress_private_networks, settings.push_to_targets);
+        let guard = TargetGuard::new(settings.egress_private_networks, settings.push_to_targets);
         let context = EgressContext::new(
             worker.clone(),
             settings.images,

@@ -33,6 +33,10 @@ pub struct Settings {
     pub pull_private_networks: bool,
     /// Whether egresses push to them.
     pub egress_private_networks: bool,
+    /// Most URLs that this node pulls.
+    pub pulls_max: usize,
+    /// Most recordings on request, for each node of the cluster.
+    pub recorded_max: usize,
     /// Whether streams and egresses are pushed to their targets at all.
     pub push_to_targets: bool,
     /// The program that mixes and decodes; empty: `stoa-mixer` beside this program.

@@ -216,6 +216,8 @@ impl Config {
         for (key, value, most) in [
             ("streams_max", self.live.streams_max, 100_000),
             ("viewers_max", self.live.viewers_max, 1_000_000),
+            ("pulls_max", self.live.pulls_max, 65_536),
+            ("recorded_max", self.live.recorded_max, 65_536),
         ] {
             if !(1..=most).contains(&value) {
                 bail!("live.{key} is {value}, allowed are 1 to {most}");

@@ -252,6 +252,12 @@ pub(crate) struct Live {
     /// The most RTMP, FLV and WHEP viewers on this node or edge, from 1 to 1000000. As many HLS
     /// requests may wait at once, and the limits on connections grow with it.
     pub(crate) viewers_max: usize,
+    /// The most URLs that this node pulls, for streams and ingresses together, from 1 to 65536.
+    /// Give all nodes the same value: a new pull is refused when there are so many for each node.
+    pub(crate) pulls_max: usize,
+    /// The most streams that are recorded on request, from 1 to 65536. The cluster takes so many
+    /// for each node, so give all nodes the same value.
+    pub(crate) recorded_max: usize,
     /// The most RTMP and RTMPS connections from one IPv4 address or IPv6 /64. Raise it behind a
     /// proxy or a large NAT. 0 means no limit.
     pub(crate) rtmp_per_address: usize,
@@ -479,6 +485,8 @@ impl Default for Live {
             play: AccessConfig::default(),
             edge_keys: Vec::new(),
             streams_max: 10_000,
+            pulls_max: 200,
+            recorded_max: 1_000,
             viewers_max: 20_000,
             rtmp_per_address: 1_000,
             rtmps_port: None,

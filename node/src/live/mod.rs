@@ -52,6 +52,8 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         },
         pull_private_networks: live.pull_private_networks || config.dev,
         egress_private_networks: config.egress.private_networks || config.dev,
+        pulls_max: live.pulls_max,
+        recorded_max: live.recorded_max,
         push_to_targets: config.egress.push_to_targets,
         worker: config.egress.worker.clone(),
         images: config.images(),

@@ -28,7 +28,7 @@ pub(crate) use self::http::router;
 pub use self::source::{PullError, PullReader, PullUrl};
 use self::{
     seal::SealingKeys,
-    worker::{PULLS_MAX, PullJob, PullWorker},
+    worker::{PullJob, PullWorker},
 };
 use crate::saved_jobs::{self, SavedJobs};
 
@@ -41,6 +41,7 @@ const PRIVATE_SOURCE: &str = "source resolves to the node's machine or a private
 pub(crate) struct Pulls {
     jobs: Arc<SavedJobs<String>>,
     worker: Arc<PullWorker>,
+    per_node_max: usize,
 }
 
 /// The result of a start request.
@@ -65,6 +66,7 @@ impl Pulls {
         data: &Path,
         secrets: &BTreeMap<String, String>,
         allows_private: bool,
+        per_node_max: usize,
     ) -> io::Result<Self> {
         let (file, keys) = (data.join(FILE), SealingKeys::derive(secrets));
         let mut kept = Vec::new();
@@ -77,12 +79,13 @@ impl Pulls {
             let sealed = sealed.ok_or_else(|| io::Error::other("pulls need an API key"))?;
             kept.push(jobs::create::<PullJob>(&stream, &sealed, Policy::default()));
         }
-        let worker = Arc::new(PullWorker::new(registry.clone(), keys, allows_private));
+        let worker =
+            Arc::new(PullWorker::new(registry.clone(), keys, allows_private, per_node_max));
         let (queue, opener) =
             (JobQueue::start(log, Arc::clone(&worker), &kept), Arc::clone(&worker));
         let jobs =
             SavedJobs::new(queue, file, Box::new(move |job| Some(opener.source_of(job)?.url)));
-        Ok(Self { jobs, worker })
+        Ok(Self { jobs, worker, per_node_max })
     }
 
     pub(crate) fn reload(&self, secrets: &BTreeMap<String, String>, allows_private: bool) {
@@ -120,7 +123,7 @@ impl Pulls {
         stream: &str,
         source: &PullUrl,
     ) -> Result<StartResult, Error> {
-        self.jobs.check_capacity(stream, PULLS_MAX)?;
+        self.jobs.check_capacity(stream, "live.pulls_max", self.per_node_max)?;
         let sealed = self.worker.keys.seal(api_key, stream, &source.url).ok_or(Error::Internal)?;
         let policy = Policy { prefer: Some(self.jobs.queue.log().node()), ..Policy::default() };
         let is_orphan = |job: Job| {

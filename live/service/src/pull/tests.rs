@@ -42,7 +42,7 @@ impl Server {
 
 fn open(log: &LogClient, data: &Path, secret: &str, private: bool) -> (Pulls, StreamRegistry) {
     let (here, keys) = (new_registry(), [("shop".to_owned(), secret.to_owned())].into());
-    (Pulls::open(log, &here, data, &keys, private).unwrap(), here)
+    (Pulls::open(log, &here, data, &keys, private, 3).unwrap(), here)
 }
 
 async fn begin(pulls: &Pulls, url: &str) -> StartResult {
@@ -56,6 +56,20 @@ async fn is_live(pulls: &Pulls) {
 async fn fails(pulls: &Pulls, words: &str) {
     let says = |state| matches!(state, PullState::Failed { reason } if reason.contains(words));
     until(words, || says(pulls.list().remove(0).2.state)).await;
+}
+
+#[tokio::test]
+async fn a_pull_beyond_the_limit_is_refused_with_the_name_of_its_key() {
+    let server = Server::new().await;
+    let data = tempfile::tempdir().unwrap();
+    let (pulls, _) = open(&memory_log().1, data.path(), "secret", true);
+    let source = server.url("show").parse().unwrap();
+    for stream in ["a", "b", "c", "a"] {
+        pulls.begin("shop", stream, &source).await.unwrap();
+    }
+
+    let refusal = pulls.begin("shop", "d", &source).await.unwrap_err();
+    assert!(refusal.to_string().contains("live.pulls_max"), "{refusal}");
 }
 
 #[tokio::test]

@@ -25,8 +25,6 @@ use super::{
     source::{PullError, PullUrl},
 };
 
-/// Most streams that one node pulls.
-pub(super) const PULLS_MAX: usize = 200;
 /// Faults are cut to this length: they may quote the other server.
 const FAULT_BYTES_MAX: usize = 1_024;
 /// A pull waits this long for its stream's name before it fails, and asks this often.
@@ -65,11 +63,16 @@ pub(super) struct PullWorker {
 }
 
 impl PullWorker {
-    pub(super) fn new(registry: StreamRegistry, keys: SealingKeys, allows_private: bool) -> Self {
+    pub(super) fn new(
+        registry: StreamRegistry,
+        keys: SealingKeys,
+        allows_private: bool,
+        pulls_max: usize,
+    ) -> Self {
         let dialer = Dialer::new().inspect_err(|error| {
             tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
         });
-        let (slots, warned) = (Semaphore::new(PULLS_MAX), Mutex::default());
+        let (slots, warned) = (Semaphore::new(pulls_max), Mutex::default());
         let allows_private = Reloadable::new(allows_private);
         Self { registry, dialer: dialer.ok(), allows_private, keys, slots, warned }
     }

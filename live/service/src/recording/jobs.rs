@@ -26,8 +26,6 @@ use super::{
 };
 use crate::saved_jobs::{self, SavedJobs};
 
-/// Most recordings on request, for each node of the cluster.
-const RECORDED_MAX: usize = 1_000;
 /// How long the request that ends a recording waits for its file to get a second copy.
 const STORED_WITHIN: Duration = Duration::from_secs(10);
 /// The file that holds the specs at level 0.
@@ -73,6 +71,7 @@ struct Recorder {
 /// The recordings on request of the cluster; at level 0, of this node.
 pub(crate) struct RecordingJobs {
     jobs: Arc<SavedJobs<RecordingSpec>>,
+    per_node_max: usize,
     recordings: Recordings,
     pub(super) thumbnailer: Thumbnailer,
     /// Locked until the files of removed recorders are finished.
@@ -90,6 +89,7 @@ impl RecordingJobs {
         recordings: &Recordings,
         thumbnailer: Thumbnailer,
         data: &Path,
+        per_node_max: usize,
     ) -> io::Result<Arc<Self>> {
         let file = data.join(FILE);
         let kept: Vec<_> = saved_jobs::read(&file)?
@@ -99,7 +99,7 @@ impl RecordingJobs {
         let queue = JobQueue::start(log, Arc::new(OriginLease(registry.clone())), &kept);
         let jobs = SavedJobs::new(queue, file, Box::new(Job::spec::<RecordingJob>));
         let (recordings, recorders) = (recordings.clone(), Mutex::default());
-        let this = Arc::new(Self { jobs, recordings, thumbnailer, recorders });
+        let this = Arc::new(Self { jobs, per_node_max, recordings, thumbnailer, recorders });
         tokio::spawn(Arc::clone(&this).follow());
         Ok(this)
     }
@@ -111,7 +111,7 @@ impl RecordingJobs {
         stream: &str,
         spec: Option<RecordingSpec>,
     ) -> Result<bool, Error> {
-        self.jobs.check_capacity(stream, RECORDED_MAX)?;
+        self.jobs.check_capacity(stream, "live.recorded_max", self.per_node_max)?;
         let policy = Policy::default();
         let command = match spec {
             Some(spec) => jobs::put::<RecordingJob>(stream, &spec, policy),

@@ -35,7 +35,7 @@ impl Node {
         let ((queue, events), config) = (mpsc::channel(16), Config::new(data.path().join("files")));
         let recordings = Recordings::open(registry.clone(), config, queue).await.unwrap();
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), None);
-        let jobs = RecordingJobs::open(log, &registry, &recordings, thumbnailer, data.path());
+        let jobs = RecordingJobs::open(log, &registry, &recordings, thumbnailer, data.path(), 10);
         Self { data, registry, recordings, events, jobs: jobs.unwrap() }
     }
 

@@ -14,6 +14,8 @@ use crate::{LogClient, timers};
 const CUT_OFF_TICKS: u32 = 8;
 /// How long a stopping node waits for the log to take its releases.
 const RELEASE_WITHIN: Duration = Duration::from_secs(1);
+/// Claims of one kind that a node submits at once. They share the log's queue with users' writes.
+pub(super) const CLAIMS_MAX: usize = 4_096;
 
 /// Watches this node's leases in one domain.
 ///
@@ -84,7 +86,8 @@ impl<L: Leased> LeaseKeeper<L> {
                 own.iter().map(|(_, epoch)| *epoch).fold(self.fenced_epoch, u64::max);
         }
         // Repeated until it is applied; without effect if another node has taken over.
-        for (id, epoch) in own.into_iter().filter(|(_, epoch)| *epoch <= self.fenced_epoch) {
+        let in_doubt = own.into_iter().filter(|(_, epoch)| *epoch <= self.fenced_epoch);
+        for (id, epoch) in in_doubt.take(CLAIMS_MAX) {
             drop(self.log.submit::<L>(&L::claim(id, self.log.node(), Some(epoch))));
         }
     }

@@ -15,15 +15,13 @@ use state_machine::jobs::{
 use tokio::{sync::Notify, task::JoinSet};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use super::LeaseKeeper;
+use super::{LeaseKeeper, lease_keeper::CLAIMS_MAX};
 use crate::{LogClient, Subscription, Update};
 
 /// How long other nodes leave a queued job to its preferred node.
 const HEAD_START: Duration = Duration::from_secs(1);
 /// A cancelled attempt is dropped if it has not ended by then.
 const CANCEL_WITHIN: Duration = Duration::from_secs(3);
-/// Claims of one runner that are in flight at most. Further jobs wait for its next look.
-const CLAIMS_MAX: usize = 4_096;
 
 /// Does the jobs of one kind.
 pub trait Worker: Send + Sync + 'static {
