@@ -118,7 +118,7 @@ impl LiveTasks {
         let spec = request::resolve(&self.node, scope, id, stream, task).await?;
         self.make_room().await?;
         let json = serde_json::to_string(&spec).map_err(|_| Error::Internal)?;
-        let origin = self.node.registry.remote_streams().get(stream).copied();
+        let origin = self.node.registry.announced_by(&stream.into());
         let is_here = self.node.registry.publisher_of(&stream.into()).is_some();
         let prefer = if is_here { Some(self.node.context.log.node()) } else { origin };
         let policy =
