@@ -1,6 +1,7 @@
 // The cluster's edges, each below its upstream.
 
 import type { JSX } from "preact";
+import { useRef } from "preact/hooks";
 import { type Api, Refusal } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { countColumn, Detail, listed, Short, shortColumn } from "../kit/parts";
@@ -14,10 +15,12 @@ interface EdgeList {
   unreachedNodes: number[];
 }
 
-/** The table of edges, or nothing if there are none. */
+/** The table of edges. It appears with the first one, and stays, so that the loss of all is seen. */
 export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null {
   const [list] = usePolled(() => loadEdges(api), [], say);
-  if (list === undefined || list.edges.length === 0) return null;
+  const hasSeenEdges = useRef(false);
+  hasSeenEdges.current ||= Boolean(list?.edges.length);
+  if (list === undefined || !hasSeenEdges.current) return null;
 
   const columns: Column<EdgeRow>[] = [
     { title: t("name"), value: ({ name }) => name, cell: indentedName },
@@ -32,7 +35,7 @@ export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null 
   return (
     <Detail title={t("edges")}>
       {list.unreachedNodes.length > 0 && <p class="about">{t("edgesMissing", { nodes: listed(list.unreachedNodes) })}</p>}
-      <Table label={t("edges")} columns={columns} rows={edgeTree(list.edges)} rowKey={({ id }) => id} empty="" />
+      <Table label={t("edges")} columns={columns} rows={edgeTree(list.edges)} rowKey={({ id }) => id} empty={t("noEdges")} />
     </Detail>
   );
 }

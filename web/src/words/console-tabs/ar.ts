@@ -337,6 +337,7 @@ export const words: Translation<typeof en> = {
   banned: "المحظور",
   noBans: "لا أحد محظور.",
   edges: "خوادم الحافة",
+  noEdges: "لا يوجد خادم حافة متصل.",
   upstream: "الخادم الأعلى",
   upstreamNode: "العقدة {node}",
   streams: "عمليات البث",

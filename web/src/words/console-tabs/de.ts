@@ -337,6 +337,7 @@ export const words: Translation<typeof en> = {
   banned: "Gesperrt",
   noBans: "Niemand ist gesperrt.",
   edges: "Edge-Server",
+  noEdges: "Kein Edge-Server ist verbunden.",
   upstream: "Upstream",
   upstreamNode: "Knoten {node}",
   streams: "Streams",

@@ -334,6 +334,7 @@ export const en = {
   banned: "Banned",
   noBans: "Nobody is banned.",
   edges: "Edges",
+  noEdges: "No edge is connected.",
   upstream: "Upstream",
   upstreamNode: "Node {node}",
   streams: "Streams",

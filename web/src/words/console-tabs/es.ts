@@ -337,6 +337,7 @@ export const words: Translation<typeof en> = {
   banned: "Bloqueado",
   noBans: "No hay nadie bloqueado.",
   edges: "Servidores de borde",
+  noEdges: "No hay ningún servidor de borde conectado.",
   upstream: "Servidor superior",
   upstreamNode: "Nodo {node}",
   streams: "Emisiones",

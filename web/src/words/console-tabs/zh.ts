@@ -337,6 +337,7 @@ export const words: Translation<typeof en> = {
   banned: "封禁对象",
   noBans: "无人被封禁。",
   edges: "边缘服务器",
+  noEdges: "没有已连接的边缘服务器。",
   upstream: "上游",
   upstreamNode: "节点 {node}",
   streams: "直播流",
