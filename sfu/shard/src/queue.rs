@@ -14,7 +14,8 @@ use proto::media::Delivery;
 
 use crate::api::Command;
 
-/// Commands that wait for a shard before lossy messages are refused and the others overflow.
+/// Commands that wait for a shard before media and lossy messages are refused and the others
+/// overflow.
 pub const COMMANDS_MAX: usize = 4096;
 
 /// The shard's command queue is full, or its thread has ended; the command comes back.
@@ -61,7 +62,10 @@ pub(crate) fn channel() -> (Sender, Receiver) {
 impl Sender {
     /// Hands a command over without waiting.
     pub(crate) fn send(&self, command: Command) -> Result<(), Overloaded> {
-        if matches!(command, Command::Send { delivery: Delivery::Lossy, .. }) {
+        if matches!(
+            command,
+            Command::Send { delivery: Delivery::Lossy, .. } | Command::InjectPackets { .. }
+        ) {
             // The overflow is read only when the queue is empty, which these must not prevent.
             if self.late.is_used.load(SeqCst) {
                 return Err(Overloaded(Box::new(command)));
@@ -131,7 +135,7 @@ impl Overflow {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use proto::id::PeerId;
+    use proto::id::{PeerId, TrackKey};
 
     use super::*;
 
@@ -169,6 +173,8 @@ mod tests {
             may_miss: true,
         };
         assert!(sender.send(lossy).is_err());
+        let media = Command::InjectPackets { track: TrackKey(0), packets: Vec::new() };
+        assert!(sender.send(media).is_err());
         for number in 0..MESSAGES {
             if number == COMMANDS_MAX / 2 {
                 sender.send(message(MESSAGES)).unwrap();
