@@ -4,13 +4,13 @@
 
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 
 import { Cluster } from "../harness/cluster.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
+import { measuredTime } from "../harness/wait.mjs";
 import { startLoad } from "./relay/load.mjs";
 import { Listener, PING_EVERY_MS } from "./room/listener.mjs";
 
@@ -77,7 +77,7 @@ async function joinAll(nodes, tokens, perSecond, onStarted) {
   const answers = [];
   for (const [number, token] of tokens.entries()) {
     const wait = began + (number * 1000) / perSecond - performance.now();
-    if (wait > 0) await sleep(wait);
+    if (wait > 0) await measuredTime(wait);
     const listener = new Listener(nodes[number % nodes.length], token);
     answers.push(listener.answered);
     onStarted(listener);
@@ -117,7 +117,7 @@ function rosterSize({ messages }) {
  */
 async function measureJoins(nodes, listeners, tokens) {
   const start = await cpuOf(nodes);
-  await sleep(IDLE_MS);
+  await measuredTime(IDLE_MS);
   const idle = await cpuOf(nodes);
 
   const bytes = Listener.bytes;
@@ -126,7 +126,7 @@ async function measureJoins(nodes, listeners, tokens) {
     oldest.answered.then(() => oldest.leave());
     listeners.push(listener);
   });
-  await sleep(SETTLE_MS);
+  await measuredTime(SETTLE_MS);
   const end = await cpuOf(nodes);
 
   const atRest = (/** @type {"all" | "apply"} */ part) => (idle[part] - start[part]) / (idle.at - start.at);
@@ -158,7 +158,7 @@ async function measureRoom(size, later) {
   const chat = new Worker(new URL("./room/chat.mjs", import.meta.url), { workerData });
   later({ close: () => chat.terminate() });
   await chatTimes(chat);
-  await sleep(USUAL_CHAT_MS);
+  await measuredTime(USUAL_CHAT_MS);
   const usualChat = await chatTimes(chat);
 
   /** @type {Listener[]} */
@@ -168,7 +168,7 @@ async function measureRoom(size, later) {
   const empty = await cpuOf(nodes);
   await joinAll(nodes, tokens.slice(REPLACED), rate, (listener) => listeners.push(listener));
   const full = await cpuOf(nodes);
-  await sleep(SETTLE_MS);
+  await measuredTime(SETTLE_MS);
   const filling = {
     joined: `${present()} in ${((full.at - empty.at) / 1000).toFixed(1)} s`,
     "in the roster of an early listener": rosterSize(witness),

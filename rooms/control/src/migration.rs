@@ -23,7 +23,7 @@ use super::{
 };
 
 /// Departures that are remembered; the oldest gives way.
-const DEPARTURES_MAX: usize = 4096;
+const DEPARTURES_MAX: usize = state_rooms::MEMBERS_MAX;
 /// Longer than a client can be without signalling and still migrate.
 const DEPARTURES_KEPT_FOR: Duration = Duration::from_secs(60);
 
@@ -105,7 +105,10 @@ impl Control {
             // Clients know others by identity: one that is back must not be reported as gone.
             from == room
                 && *at >= to.joined_at
-                && self.rooms().participant(room, &gone.identity).is_none()
+                && self
+                    .rooms()
+                    .participant(room, &gone.identity)
+                    .is_none_or(|back| back.permission.hidden)
         });
         let missed =
             missed.map(|(_, _, gone, reason)| RosterEntry::departed(gone.clone(), *reason));

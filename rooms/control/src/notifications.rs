@@ -68,6 +68,15 @@ impl Notifications {
         }
     }
 
+    /// Has a room's batch sent early if it holds the join of `identity`.
+    fn hurry_newcomer(&mut self, room: &RoomName, identity: &Identity) {
+        let Some(feed) = self.feeds.get_mut(room) else { return };
+        if feed.newcomer(identity).is_some() {
+            feed.hurry();
+            self.changed_feeds.insert(room.clone());
+        }
+    }
+
     /// Rosters follow the log's events, so after a gap they must be read from the state again.
     pub(super) fn forget_rosters(&mut self) {
         self.feeds.clear();
@@ -79,6 +88,7 @@ impl Notifications {
 
     pub(super) fn forget(&mut self, room: &RoomName) {
         self.rooms.remove(room);
+        self.feeds.remove(room);
         self.simulated.retain(|(simulated, _)| simulated != room);
     }
 
@@ -120,13 +130,14 @@ impl Control {
         }
     }
 
-    /// Sends a room's batch to all its sessions now.
+    /// Sends a room's batch. An offer that needs it takes it along, so it can be paced.
     pub(super) fn flush_roster(&mut self, room: &RoomName) {
         let Some(feed) = self.notifications.feeds.get_mut(room) else { return };
         let events = feed.take_batch();
-        for sid in self.local(room) {
+        let audience = self.local(room);
+        for sid in &audience {
             for event in &events {
-                self.notify(&sid, event.clone());
+                self.notify_paced(sid, event.clone(), audience.len());
             }
         }
     }
@@ -137,28 +148,28 @@ impl Control {
         self.notifications.feeds.retain(|room, feed| {
             let Some(sessions) = self.index.rooms.get(room) else { return false };
             if feed.tick(sessions.len()) {
-                due.push((room.clone(), feed.take_batch()));
+                due.push(room.clone());
             }
             true
         });
 
-        for (room, events) in due {
-            let audience = self.local(&room);
-            for sid in &audience {
-                for event in &events {
-                    self.notify_paced(sid, event.clone(), audience.len());
-                }
-            }
+        for room in due {
+            self.flush_roster(&room);
         }
     }
 
     /// Tells the receivers of a data message of its sender, if that join is still held back. SDKs
-    /// would deliver the message as one of nobody.
+    /// would deliver the message as one of nobody. It takes another path, so it may still be first.
     pub(super) fn introduce_sender(&mut self, message: &DataMessage, receivers: &[ParticipantSid]) {
         if self.local_count(&message.room) <= SMALL_ROOM_SESSIONS_MAX {
             return;
         }
         let Some(sender) = data::sender_of(&message.payload) else { return };
+
+        // Where everybody greets the room on joining, this must not undo batches and pacing.
+        if receivers.len() > SMALL_ROOM_SESSIONS_MAX {
+            return self.notifications.hurry_newcomer(&message.room, &sender);
+        }
 
         let names_sender = |event: &SessionEvent| match event {
             SessionEvent::Roster(update) => update.contains(&sender),
@@ -173,8 +184,8 @@ impl Control {
 
         let feed = self.notifications.feeds.get_mut(&message.room);
         let Some((entry, informed)) = feed.and_then(|feed| feed.newcomer(&sender)) else { return };
-        if informed.len() + receivers.len() > SMALL_ROOM_SESSIONS_MAX {
-            return self.flush_roster(&message.room);
+        if informed.len() > SMALL_ROOM_SESSIONS_MAX {
+            return self.notifications.hurry_newcomer(&message.room, &sender);
         }
         let update = RosterUpdate::new([entry.clone()]);
         let mut uninformed = receivers.to_vec();

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use proto::{
     grant::ParticipantKind,
     id::{Identity, ParticipantSid},
-    room::{Participant, Room},
+    room::{LeaveReason, Participant, Room},
 };
 use rooms_signal::node_api::{RosterEntry, RosterUpdate, SessionEvent};
 
@@ -36,6 +36,8 @@ enum Urgency {
 #[derive(Debug, Default)]
 struct Batch {
     entries: BTreeMap<Identity, RosterEntry>,
+    /// The first departure of each identity that has come back, as after reloading a page.
+    replaced: BTreeMap<Identity, RosterEntry>,
     /// Who has joined, with the sessions that were told so ahead of the batch.
     newcomers: BTreeMap<Identity, BTreeSet<ParticipantSid>>,
     has_room_changed: bool,
@@ -50,14 +52,22 @@ pub(super) struct RosterFeed {
     /// Those that are present and not hidden, including the changes in `batch`.
     visible: BTreeMap<Identity, RosterEntry>,
     batch: Batch,
-    batches_since_tick: usize,
+    early_batches: usize,
+    /// Who has published a track since the last tick.
+    recent_publishers: BTreeSet<ParticipantSid>,
 }
 
 impl RosterFeed {
     pub(super) fn new(room: Room, participants: impl Iterator<Item = Participant>) -> Self {
         let visible = participants.filter(|participant| !participant.permission.hidden);
         let visible = visible.map(|participant| (participant.identity.clone(), participant.into()));
-        Self { room, visible: visible.collect(), batch: Batch::default(), batches_since_tick: 0 }
+        Self {
+            room,
+            visible: visible.collect(),
+            batch: Batch::default(),
+            early_batches: 0,
+            recent_publishers: BTreeSet::new(),
+        }
     }
 
     /// Everybody whom `viewer` sees beside itself.
@@ -72,9 +82,20 @@ impl RosterFeed {
         let old = self.visible.remove(&identity);
         let is_visible = entry.leave_reason().is_none() && !entry.permission.hidden;
 
+        // Applications must see both the leave and the join. A duplicate identity was never away.
+        let is_replaced = |earlier: &&RosterEntry| {
+            earlier.sid != entry.sid
+                && earlier.leave_reason().is_some_and(|why| why != LeaveReason::DuplicateIdentity)
+        };
+        if is_visible && let Some(departure) = self.batch.entries.get(&identity).filter(is_replaced)
+        {
+            self.batch.replaced.entry(identity.clone()).or_insert_with(|| departure.clone());
+            self.hurry();
+        }
+
         if is_visible {
             self.visible.insert(identity.clone(), entry.clone());
-            if old.is_none() {
+            if old.is_none() && !self.batch.replaced.contains_key(&identity) {
                 self.batch.newcomers.insert(identity.clone(), BTreeSet::new());
             }
         } else {
@@ -82,7 +103,12 @@ impl RosterFeed {
         }
 
         if !entry.permission.hidden {
-            self.batch.urgency = self.batch.urgency.max(urgency_of(old.as_deref(), &entry));
+            let mut urgency = urgency_of(old.as_deref(), &entry);
+            // Its further tracks can wait for the tick: by then the clients know the publisher.
+            if urgency == Urgency::Immediate && !self.recent_publishers.insert(entry.sid.clone()) {
+                urgency = Urgency::Early;
+            }
+            self.batch.urgency = self.batch.urgency.max(urgency);
             self.batch.entries.insert(identity, entry);
         } else if old.is_some() {
             // An earlier change would reveal it to those who join before the batch is sent.
@@ -93,26 +119,35 @@ impl RosterFeed {
     /// Notes that the room has changed.
     pub(super) fn set_room(&mut self, room: Room) {
         if room.settings != self.room.settings || room.recording != self.room.recording {
-            self.batch.urgency = self.batch.urgency.max(Urgency::Early);
+            self.hurry();
         }
         self.room = room;
         self.batch.has_room_changed = true;
     }
 
-    /// Whether so many local sessions are to get the batch now, all at once.
+    /// Has the batch sent early, and by the next tick at the latest.
+    pub(super) fn hurry(&mut self) {
+        self.batch.urgency = self.batch.urgency.max(Urgency::Early);
+    }
+
+    /// Whether so many local sessions are to get the batch without waiting for a tick.
     pub(super) const fn is_urgent(&self, sessions: usize) -> bool {
         match self.batch.urgency {
             _ if sessions <= SMALL_ROOM_SESSIONS_MAX => true,
             Urgency::Batched => false,
-            Urgency::Early => self.batches_since_tick < EARLY_BATCHES_MAX,
+            Urgency::Early => self.early_batches < EARLY_BATCHES_MAX,
             Urgency::Immediate => true,
         }
     }
 
     /// Counts a tick, and returns whether the batch is due for so many local sessions.
     pub(super) fn tick(&mut self, sessions: usize) -> bool {
-        self.batches_since_tick = 0;
-        if self.batch.entries.is_empty() && !self.batch.has_room_changed {
+        self.early_batches = 0;
+        self.recent_publishers.clear();
+        if self.batch.entries.is_empty()
+            && self.batch.replaced.is_empty()
+            && !self.batch.has_room_changed
+        {
             return false;
         }
 
@@ -124,11 +159,12 @@ impl RosterFeed {
     /// Takes the batch, as the events for every session.
     pub(super) fn take_batch(&mut self) -> Vec<SessionEvent> {
         let batch = std::mem::take(&mut self.batch);
-        self.batches_since_tick += 1;
+        self.early_batches += usize::from(batch.urgency != Urgency::Batched);
 
         let mut events = Vec::new();
-        if !batch.entries.is_empty() {
-            events.push(SessionEvent::Roster(RosterUpdate::new(batch.entries.into_values())));
+        if !batch.entries.is_empty() || !batch.replaced.is_empty() {
+            let entries = batch.replaced.into_values().chain(batch.entries.into_values());
+            events.push(SessionEvent::Roster(RosterUpdate::new(entries)));
         }
         if batch.has_room_changed {
             events.push(SessionEvent::Room(self.room.clone().into()));
@@ -147,16 +183,12 @@ impl RosterFeed {
 }
 
 fn urgency_of(old: Option<&Participant>, new: &Participant) -> Urgency {
-    let was_published = |track| {
-        old.is_some_and(|old| {
-            old.publications.contains_key(track) || old.data_tracks.contains_key(track)
-        })
-    };
+    let was_published = |track| old.is_some_and(|old| old.publications.contains_key(track));
     let is_on_stage = |participant: &Participant| {
         participant.is_publisher() || participant.kind == ParticipantKind::Agent
     };
 
-    if !new.publications.keys().chain(new.data_tracks.keys()).all(was_published) {
+    if !new.publications.keys().all(was_published) {
         Urgency::Immediate
     } else if is_on_stage(new) || old.is_some_and(is_on_stage) {
         Urgency::Early
@@ -169,7 +201,7 @@ fn urgency_of(old: Option<&Participant>, new: &Participant) -> Urgency {
 mod tests {
     use proto::{
         media::{MediaKind, Source},
-        room::{LeaveReason, Publication, RoomSettings},
+        room::{Publication, RoomSettings},
         time::LogTime,
     };
 
@@ -219,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restless_publisher_waits_for_the_tick_but_a_new_track_never_does() {
+    fn a_restless_publisher_waits_for_the_tick_but_a_new_one_never_does() {
         let mut feed = feed();
         for _ in 0..EARLY_BATCHES_MAX {
             feed.set_participant(speaker("ada").into());
@@ -230,9 +262,22 @@ mod tests {
         assert!(feed.is_urgent(LARGE));
         feed.take_batch();
 
-        feed.set_participant(listener("ada").into());
+        feed.set_participant(listener("bob").into());
+        feed.set_participant(speaker("bob").into());
         assert!(!feed.is_urgent(LARGE));
         assert!(feed.tick(LARGE));
+    }
+
+    #[test]
+    fn who_comes_back_within_a_batch_is_seen_to_leave_and_to_join() {
+        let mut feed = feed();
+        feed.set_participant(RosterEntry::departed(listener("bob"), LeaveReason::ClientInitiated));
+        feed.set_participant(Participant::new("PA_new".into(), "bob".into()).into());
+
+        let events = feed.take_batch();
+        let [SessionEvent::Roster(update)] = events.as_slice() else { panic!("{events:?}") };
+        assert!(update.departed().map(|who| who.sid.as_str()).eq(["PA_bob"]));
+        assert!(update.present().map(|who| who.sid.as_str()).eq(["PA_new"]));
     }
 
     #[test]

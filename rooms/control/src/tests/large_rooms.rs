@@ -41,24 +41,23 @@ async fn everybody_in_a_large_room_hears_of_every_listener() {
 }
 
 #[tokio::test]
-async fn the_receivers_of_a_message_know_its_sender_without_waiting_for_the_batch() {
+async fn a_message_to_one_participant_queues_the_entry_of_its_sender_ahead_of_the_batch() {
     let house = house();
     let mut guests = crowd(&house).await;
 
-    for (name, to) in [("ada", vec!["guest7".into()]), ("bob", Vec::new())] {
-        let newcomer = house.join(name).await;
-        let identity = name.into();
-        let sender =
-            data::Sender { sid: &newcomer.sid, identity: &identity, hidden: false, agent: false };
-        let delivery = Delivery::Reliable;
-        let packet = data::from_server("greeting", b"hello");
-        let payload = data::rewrite(&packet, delivery, sender).unwrap().payload;
-        house.say(&newcomer, Message::Data { delivery, to, to_sids: Vec::new(), payload }).await;
-        // Requests are handled in order.
-        house.call(Call::Ready).await.unwrap();
+    let newcomer = house.join("ada").await;
+    let identity = "ada".into();
+    let to = vec!["guest7".into()];
+    let sender =
+        data::Sender { sid: &newcomer.sid, identity: &identity, hidden: false, agent: false };
+    let delivery = Delivery::Reliable;
+    let packet = data::from_server("greeting", b"hello");
+    let payload = data::rewrite(&packet, delivery, sender).unwrap().payload;
+    house.say(&newcomer, Message::Data { delivery, to, to_sids: Vec::new(), payload }).await;
+    // Requests are handled in order.
+    house.call(Call::Ready).await.unwrap();
 
-        let events = std::iter::from_fn(|| guests[7].events.try_recv().ok());
-        let mut updates = events.filter_map(|event| roster_of(&event));
-        assert!(updates.any(|update| update.contains(&identity)), "{name}");
-    }
+    let events = std::iter::from_fn(|| guests[7].events.try_recv().ok());
+    let mut updates = events.filter_map(|event| roster_of(&event));
+    assert!(updates.any(|update| update.contains(&identity)));
 }

@@ -168,9 +168,12 @@ impl Signal {
 
     fn on_roster(&mut self, changes: &RosterUpdate) {
         if matches!(self.link, SocketState::Lost { .. }) {
-            let space = DEPARTED_MAX.saturating_sub(self.missed.departed.len());
             let departed = changes.departed().filter(|gone| gone.identity != self.me.identity);
-            for gone in departed.take(space) {
+            for gone in departed {
+                if self.missed.departed.len() >= DEPARTED_MAX {
+                    metrics::counter!("stoa_gateway_missed_dropped_total").increment(1);
+                    continue;
+                }
                 self.missed.departed.insert(gone.sid.clone(), gone.clone());
             }
         } else if let Some(frame) = roster_frames::update_for(&self.me.identity, changes) {

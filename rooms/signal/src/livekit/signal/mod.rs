@@ -63,7 +63,7 @@ pub const REFRESHED_FOR: Duration = Duration::from_secs(600);
 /// Responses kept for a client that is away.
 pub const MISSED_MAX: usize = 64;
 /// Most departures buffered for a disconnected client.
-pub const DEPARTED_MAX: usize = 4096;
+pub const DEPARTED_MAX: usize = proto::room::model::PARTICIPANTS_MAX as usize;
 /// Changes of its own description a client may have under way.
 pub const UPDATES_MAX: usize = 32;
 /// The protocol number we speak.
