@@ -9,7 +9,7 @@ import { STOA, StoaNode } from "./node.mjs";
 import { freeBase } from "./ports.mjs";
 
 /** The key of edges that do not run with `--dev`. Their nodes need it in `live.edge_keys`. */
-export const EDGE_KEY = "0123456789abcdef".repeat(4);
+export const EDGE_KEY = "edfb71ab1930b7ea05d65bbb9b7ec5f415fe2aa70c5e64ac0f88d6e2cc0e8fbf";
 
 /** It has `close`, so a scenario's `later` stops it, and keeps its log after a failure. */
 export class StoaEdge extends StoaNode {
