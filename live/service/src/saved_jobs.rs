@@ -15,7 +15,7 @@ use std::{
 use parking_lot::Mutex;
 use platform_http::Error;
 use platform_log::jobs::JobQueue;
-use proto::error::{ErrorCode, NodeError};
+use proto::error::NodeError;
 use serde::{Serialize, de::DeserializeOwned};
 use state_machine::jobs::{Command, Job};
 
@@ -55,8 +55,8 @@ impl<T: Serialize + 'static> SavedJobs<T> {
         if self.queue.count() < limit || self.queue.job(name).is_some() {
             return Ok(());
         }
-        let cause = format!("{key} is reached: {per_node} for each node, {limit} in all");
-        Err(NodeError::new(ErrorCode::TooManyJobs, cause).into())
+        let message = format!("{key} is reached: {per_node} for each node, {limit} in all");
+        Err(NodeError { message, ..platform_http::overloaded() }.into())
     }
 
     /// Applies a command durably, and returns the job as it was before.
