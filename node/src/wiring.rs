@@ -230,6 +230,7 @@ fn admin_routes(
     Ok(cluster_admin::router(cluster_admin::Admin {
         monitor: Monitor::start(probe, process, cluster.clone(), warnings, &config.data),
         recordings_bucket: config.recordings_bucket()?,
+        voters_max: config.cluster.voters_max(),
         cluster: cluster.clone(),
         log,
         store: store.clone(),

@@ -158,6 +158,9 @@ extended("a free vote passes over a standby that is far from another voter, and 
   cluster.all[4].child.kill("SIGSTOP");
   await command(first, "add", "--node", "3", "--address", cluster.all[2].env.STOA_CLUSTER__ADDRESS, "--learner");
   await hasRoles(first, [1, 2, 6], [3, 4, 5]);
+
+  await command(first, "add", "--node", "6", "--address", cluster.all[5].env.STOA_CLUSTER__ADDRESS, "--learner");
+  assert.match(await command(first, "status"), /warning: A vote is free/);
 });
 
 extended("of seven nodes that join at once, five vote", {}, async ({ later }) => {

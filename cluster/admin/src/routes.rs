@@ -59,6 +59,8 @@ pub(crate) const RETRY_AFTER: std::time::Duration = std::time::Duration::from_se
 pub struct Admin {
     /// This node's cluster.
     pub cluster: ClusterHandle,
+    /// Its `cluster.voters`.
+    pub voters_max: usize,
     /// Its process.
     pub process: Arc<Process>,
     /// Its figures and vitals, which are kept for as long as the routes exist.
@@ -204,6 +206,18 @@ impl Admin {
         Ok(())
     }
 
+    fn free_vote_warning(
+        &self,
+        status: &cluster_raft::Status,
+        learners: &Learners,
+    ) -> Option<String> {
+        let voters = status.nodes.values().filter(|(_, role)| *role == Role::Voter).count();
+        let is_learner = |node: &NodeId| matches!(status.nodes.get(node), Some((_, Role::Learner)));
+        let warning = "A vote is free, and no standby has taken it yet. A standby must keep up with the log, and reach all running voters within cluster.round_trip_ms.";
+        (voters < self.voters_max && learners.standbys.iter().any(is_learner))
+            .then(|| warning.to_owned())
+    }
+
     async fn learners(&self) -> Result<Learners, NodeError> {
         let mut never_voting = self.cluster.members();
         let read = self.log.read(move |rows| {
@@ -266,6 +280,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         warnings.push(format!("The kinds of learners could not be read: {}.", error.message));
         Learners::default()
     });
+    warnings.extend(admin.free_vote_warning(&status, &learners));
 
     let locations = admin.cluster.locations();
     let node = |(id, (member, role)): (NodeId, (Member, Role))| {

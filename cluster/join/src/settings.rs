@@ -207,7 +207,9 @@ impl Settings {
         self.http.is_empty() || is_http_url(&self.http)
     }
 
-    pub(crate) fn voters_max(&self) -> usize {
+    /// The number of voters up to which nodes get a vote.
+    #[must_use]
+    pub fn voters_max(&self) -> usize {
         self.voters.unwrap_or(VOTERS).into()
     }
 

@@ -53,7 +53,7 @@ impl Voters {
         }
 
         let is_full = count(&self.cluster.status().nodes) >= self.voters_max.max(voters_before);
-        let is_near = self.cluster.round_trip_if_near(node).is_some();
+        let is_near = self.is_newcomer_near(node).await;
         // Below that level nothing would remember the node when a vote becomes free.
         if (is_full || !is_near) && self.log.level() >= Level::STORE {
             self.log.submit::<Joins>(&Command::StandBy(node)).await?;
@@ -102,12 +102,8 @@ impl Voters {
         let status = cluster.status();
         sleep(REPLICATED_WITHIN).await;
 
-        // A voter that is dead, or too far even from the leader, must not rule out every standby.
-        let is_near =
-            |node: &NodeId| *node == status.node || cluster.round_trip_if_near(*node).is_some();
-        let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
-        let voters: Vec<NodeId> = voters.map(|(node, _)| *node).filter(is_near).collect();
-
+        let voters = self.near_voters();
+        let is_near = |node: &NodeId| cluster.round_trip_if_near(*node).is_some();
         let mut standbys = self.log.read(joins::standbys).await?;
         standbys.retain(|node| is_near(node) && cluster.last_replicated(*node) >= status.last);
 
@@ -117,11 +113,34 @@ impl Voters {
             let voters = voters.clone();
             measurements.spawn(async move {
                 let round_trips = cluster_admin::round_trips_between(&mesh, node, &voters).await?;
-                Some((node, round_trips.into_iter().max()?))
+                let reaches_all = round_trips.len() == voters.len();
+                reaches_all.then_some((node, round_trips.into_iter().max()?))
             });
         }
         let measured = measurements.join_all().await.into_iter().flatten();
         Ok(measured.filter(|(_, longest)| cluster.is_near(*longest)).collect())
+    }
+
+    /// Only what is measured counts against a new node: it may not have all its links yet, and an
+    /// older program does not answer.
+    async fn is_newcomer_near(&self, node: NodeId) -> bool {
+        if self.cluster.round_trip_if_near(node).is_none() {
+            return false;
+        }
+
+        let mesh = self.cluster.mesh();
+        let measured = cluster_admin::round_trips_between(&mesh, node, &self.near_voters()).await;
+        measured.into_iter().flatten().all(|round_trip| self.cluster.is_near(round_trip))
+    }
+
+    /// A voter that is dead, or too far even from the leader, must not rule out every candidate.
+    fn near_voters(&self) -> Vec<NodeId> {
+        let status = self.cluster.status();
+        let is_near = |node: &NodeId| {
+            *node == status.node || self.cluster.round_trip_if_near(*node).is_some()
+        };
+        let voters = status.nodes.iter().filter(|(_, (_, role))| *role == Role::Voter);
+        voters.map(|(node, _)| *node).filter(is_near).collect()
     }
 
     async fn next_refill(

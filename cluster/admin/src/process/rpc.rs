@@ -79,8 +79,10 @@ impl Process {
             return timeout(SITE_WITHIN, self.site_report()).await.ok();
         }
 
+        // Nobody waits for a node without a link.
+        let round_trip = self.mesh.round_trip(node)?;
         let report: SiteReport = ask(&self.mesh, node, &Request::Site, SITE_WITHIN).await?;
-        Some(SiteReport { round_trip: self.mesh.round_trip(node), ..report })
+        Some(SiteReport { round_trip: Some(round_trip), ..report })
     }
 
     /// Asks each node for something first, because the estimate of an idle link may be old.
