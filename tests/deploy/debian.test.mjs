@@ -69,6 +69,7 @@ test("the README's commands lead from a bare Debian to a call of two browsers", 
   for (const name of ["Ana", "Ben"]) {
     const page = (pages[name] = await browser.open((await server.sh(invite)).replace(":7880/", `:${port}/`)));
     // The token has left the address, and outlives a reload.
+    await page.waitForSelector("input[name=name]");
     await page.reload();
     assert.doesNotMatch(page.url(), /token/);
     await page.locator("input[name=name]").fill(name);
