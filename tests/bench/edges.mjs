@@ -197,13 +197,16 @@ async function streams() {
   await many(count, (index) => later(new Publisher()).start(origin, `stream-${index}`, clip));
   await measuredTime(SETTLE_MS);
   const viewers = await many(count, (index) => watch(edges[index % edges.length], `stream-${index}`, clip));
+  await until("each viewer's first frame", () => viewers.every(({ frames, fault }) => frames || fault));
+  const slowestStart = `${(Math.max(...viewers.map(({ startMs = 0 }) => startMs)) / 1000).toFixed(2)} s`;
+
   await measuredTime(SETTLE_MS);
   const cpu = await measure(servers, viewers);
   const memory = await Promise.all(servers.map((server) => server.memory()));
 
   console.log(`\n${count} streams of ${kbpsOf(clip).toFixed(1)} kbit/s and ${clip.fps} fps, each with one FLV viewer at an edge.`);
-  printHead("streams that play", "longest pause", "viewers counted at the origin");
-  printRow(playing(viewers, seconds * clip.fps), longestPause(viewers), await countedViewers(origin));
+  printHead("streams that play", "slowest start", "longest pause", "viewers counted at the origin");
+  printRow(playing(viewers, seconds * clip.fps), slowestStart, longestPause(viewers), await countedViewers(origin));
 
   printHead("process", "streams", "CPU", "idle memory", "memory", "a stream");
   for (const [index, server] of servers.entries()) {

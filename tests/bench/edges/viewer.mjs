@@ -15,6 +15,9 @@ export class Viewer {
   skipped = 0;
   /** @type {string | undefined} The first thing that went wrong. */
   fault;
+  /** @type {number | undefined} From its request to its first frame. */
+  startMs;
+  #createdAt = performance.now();
   #clip;
   #request;
   /** The index in the clip of the frame that is expected. */
@@ -70,6 +73,7 @@ export class Viewer {
     if (index !== this.#next && frame[0] !== KEY_FRAME) this.#fail("no key frame after a gap");
 
     this.#next = (index + 1) % frames.length;
+    this.startMs ??= performance.now() - this.#createdAt;
     this.frames += 1;
     this.skipped += ahead;
     this.#pauseMs = this.pauseMs;
