@@ -8,7 +8,7 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
-use std::{hash::RandomState, sync::Arc};
+use std::{hash::RandomState, sync::Arc, time::Duration};
 
 use axum::{
     Json, Router,
@@ -20,9 +20,13 @@ use axum::{
 use cluster_raft::ClusterHandle;
 use futures_util::future::join_all;
 use platform_http::Error;
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use tokio::time::timeout;
 
 use self::{
     ranking::{NearNode, Position},
@@ -36,6 +40,9 @@ const CDN_HEADERS: [(&str, &str); 2] = [
     ("cf-iplatitude", "cf-iplongitude"),
     ("cloudfront-viewer-latitude", "cloudfront-viewer-longitude"),
 ];
+/// A member that is linked may not answer yet. It is asked again after this long, and after twice
+/// as long each further time.
+const RELEARN_AFTER: Duration = Duration::from_secs(3);
 /// A CDN must not give one client's answer to another.
 const UNCACHED: [(HeaderName, &str); 1] = [(header::CACHE_CONTROL, "no-store")];
 
@@ -63,10 +70,15 @@ struct Nearest {
 }
 
 pub(crate) fn router(cluster: ClusterHandle, process: Arc<Process>) -> Router {
+    let regions = Regions { cluster, process, surveys: SurveyCache::default() };
+    if regions.process.site().region.is_some() {
+        tokio::spawn(regions.clone().learn_sites());
+    }
+
     Router::new()
         .route("/v1/nearest", get(nearest))
         .route("/settings/regions", get(livekit_regions))
-        .with_state(Regions { cluster, process, surveys: SurveyCache::default() })
+        .with_state(regions)
 }
 
 async fn nearest(
@@ -116,6 +128,27 @@ impl Regions {
         };
         let nodes = ranking::nearest_first(&survey, position, &RandomState::new());
         Ok(Nearest { measured_from, nodes })
+    }
+
+    /// Learns each member's site while it runs. Its clients ask here only when it is down.
+    async fn learn_sites(self) {
+        let mut peers = self.cluster.mesh().peers();
+        let mut known = Arc::<Survey>::default();
+        let mut pause = RELEARN_AFTER;
+        loop {
+            let is_known = |node: &NodeId| known.get(node).is_some_and(Option::is_some);
+            if peers.borrow_and_update().keys().all(is_known) {
+                pause = Duration::MAX;
+            } else {
+                known = self.surveys.learn(self.clone().ask_members().await).await;
+            }
+
+            pause = match timeout(pause, peers.changed()).await {
+                Ok(Ok(())) => RELEARN_AFTER,
+                Ok(Err(_)) => return,
+                Err(_) => pause.saturating_mul(2),
+            };
+        }
     }
 
     async fn ask_members(self) -> Survey {

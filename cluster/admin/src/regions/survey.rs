@@ -1,4 +1,4 @@
-//! The members' sites and readiness, gathered only while clients ask for them.
+//! The members' sites and readiness, gathered while clients ask for them, and for a new member.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -25,6 +25,14 @@ struct CachedSurvey {
 }
 
 impl SurveyCache {
+    /// Keeps the sites of a survey. Its readiness is not used: a new member's is about to change.
+    pub(super) async fn learn(&self, mut survey: Survey) -> Arc<Survey> {
+        let mut cached = self.0.lock().await;
+        keep_silent_sites(&mut survey, &cached.survey);
+        *cached = CachedSurvey { survey: Arc::new(survey), taken_at: None };
+        Arc::clone(&cached.survey)
+    }
+
     /// The latest survey. Runs `ask_members` if that is too old.
     pub(super) async fn get(
         &self,
