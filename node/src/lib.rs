@@ -159,10 +159,7 @@ fn run(command: Command) -> anyhow::Result<()> {
             if let Some(defect) = defects::find(&config).into_iter().next() {
                 return Err(anyhow::Error::msg(defect).context(InvalidConfig));
             }
-            for warning in config.warnings() {
-                writeln!(std::io::stderr(), "warning: {warning}")?;
-            }
-            cluster_admin::say("the configuration is valid")
+            report_valid(&config)
         }
         Command::Edge(flags) => run_edge(flags),
         Command::Invite(args) => invite::print(&args),
@@ -175,13 +172,20 @@ fn run(command: Command) -> anyhow::Result<()> {
     }
 }
 
+fn report_valid(config: &Config) -> anyhow::Result<()> {
+    for warning in config.warnings() {
+        writeln!(std::io::stderr(), "warning: {warning}")?;
+    }
+    cluster_admin::say("the configuration is valid")
+}
+
 fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
     let is_check = flags.check;
     let config = Config::for_edge(flags).context(InvalidConfig)?;
     tls::settings(&config).and_then(|tls| tls.check_files()).context(InvalidConfig)?;
     if is_check {
         preflight::check_network(&config).context(InvalidConfig)?;
-        return cluster_admin::say("the configuration is valid");
+        return report_valid(&config);
     }
 
     telemetry::start(&config.log)?;

@@ -40,6 +40,8 @@ pub(crate) enum What {
     /// CPU time and packets of idle nodes, in clusters of 3 and 15. With `--far 100,250` also
     /// writes and failover at those round trips.
     Nodes,
+    /// Twelve edges in two tiers, and thousands of streams through edges.
+    Edges,
     /// A large room over three nodes: the cost of a join, and chat meanwhile. Takes
     /// `--sizes 50,500,5000` and `--rate N` joins a second.
     Room,
@@ -91,6 +93,7 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
         What::Live => live(args),
         What::Relay => relay(args),
         What::Room => by_browser("bench:room", args),
+        What::Edges => by_browser("bench:edges", args),
         What::Nodes => by_browser("bench:nodes", args),
     }
 }

@@ -142,7 +142,8 @@ impl Config {
     #[must_use]
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = secrets::warnings(self);
-        warnings.extend(self.key_settings().warning());
+        // Only an edge has no API keys.
+        warnings.extend(self.key_settings().warning().filter(|_| !self.keys.is_empty()));
         warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
         let unknown = self.rtc.ice_servers.iter().flat_map(|server| server.unknown.keys());
         warnings.extend(unknown.map(|key| {

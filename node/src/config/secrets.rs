@@ -40,7 +40,11 @@ fn secrets(config: &Config) -> Vec<Secret<'_>> {
     let signing = live.into_iter().flat_map(|(what, access)| {
         access.keys.iter().map(move |key| (format!("a key of live.{what}.keys"), &**key))
     });
-    let optional = [("chat.secret", &*config.chat.secret), ("sms.secret", &*config.sms.secret.0)];
+    let optional = [
+        ("chat.secret", &*config.chat.secret),
+        ("sms.secret", &*config.sms.secret.0),
+        ("edge.key", &*config.edge.key),
+    ];
     let given = optional.into_iter().filter(|(_, secret)| !secret.is_empty());
     let callbacks = config.webhook.tencent.iter();
     let callbacks = callbacks.map(|it| ("a key of webhook.tencent".to_owned(), it.key.as_str()));
@@ -75,7 +79,7 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
         Some(format!(
-            "{name} {why}: anyone who guesses it has all its rights. Make a better one with `openssl rand -hex 32`, and use it on every node and back end."
+            "{name} {why}: anyone who guesses it has all its rights. Make a better one with `openssl rand -hex 32`, and use it wherever this one is used."
         ))
     })
     .collect()

@@ -221,6 +221,7 @@ fn collect_streams(scrape: &mut Exposition, streams: &StreamRegistry) {
     let viewers: usize = streams.list().iter().map(|stream| stream.viewers).sum();
     scrape.count("stoa_live_streams", &[], streams.published().len() as u64);
     scrape.count("stoa_live_viewers", &[], viewers as u64);
+    scrape.count("stoa_edge_viewers", &[], streams.edge_viewers());
 }
 
 fn collect_webhooks(scrape: &mut Exposition, counts: WebhookCounts) {

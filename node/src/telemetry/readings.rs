@@ -13,7 +13,7 @@ pub(super) fn reading(scrape: &Exposition) -> Reading {
 
     let gauges = Gauges {
         participants: sum("stoa_participants"),
-        viewers: sum("stoa_live_viewers"),
+        viewers: sum("stoa_live_viewers") + sum("stoa_edge_viewers"),
         connections: sum("stoa_im_sockets") + sum("stoa_gateway_sessions"),
         memory_bytes: sum("process_resident_memory_bytes"),
         disk_percent: 100.0 * (size_bytes - sum("stoa_data_free_bytes")) / size_bytes.max(1.0),
@@ -59,7 +59,7 @@ pub(super) fn vitals(scrape: &Exposition, mut peers: Vec<u16>, has_tls: bool) ->
         media_links_down: peers,
         rooms: count("stoa_rooms"),
         participants: count("stoa_participants"),
-        viewers: count("stoa_live_viewers"),
+        viewers: count("stoa_live_viewers") + count("stoa_edge_viewers"),
         ..Vitals::default()
     }
 }

@@ -224,6 +224,7 @@ metrics! {
     "Edges" {
         Gauge stoa_edge_links() "Edges directly behind this node or edge."
         Gauge stoa_edge_copies() "Streams on their way to those edges."
+        Gauge stoa_edge_viewers() "Viewers at those edges, and at all behind them."
         Counter stoa_edge_refused_total(reason) "Refused requests of edges: key, limit or tier."
         Gauge stoa_edge_linked() "1 while this edge has an upstream. Nodes do not have it."
         Counter stoa_edge_failovers_total() "Links of this edge to an upstream, after its first."

@@ -233,8 +233,9 @@ impl FromStr for UpstreamUrl {
 
     fn from_str(text: &str) -> Result<Self, UpstreamUrlError> {
         let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        // A list with commas would pass as one odd host.
-        let url = url.filter(|_| !text.contains(',')).ok_or(UpstreamUrlError::NotHttp)?;
+        // A list would pass as one odd host or path.
+        let url =
+            url.filter(|_| !text.trim().contains([',', ' '])).ok_or(UpstreamUrlError::NotHttp)?;
 
         let extras = [url.password(), url.query(), url.fragment()];
         if !url.username().is_empty() || extras.iter().any(Option::is_some) {
@@ -260,7 +261,9 @@ mod tests {
 
         assert_eq!(read(" HTTPS://Node.test:443/stoa/ ").unwrap(), "https://node.test/stoa");
         assert_eq!(read("http://[::1]:7880").unwrap(), "http://[::1]:7880");
-        for text in ["", "node:7880", "10.0.0.1:7880", "rtmp://node/live", "http://a,http://b"] {
+        for text in
+            ["", "node:7880", "10.0.0.1:7880", "rtmp://node/live", "http://a,b", "http://a/ b"]
+        {
             assert_eq!(read(text), Err(UpstreamUrlError::NotHttp), "{text}");
         }
         for text in ["http://me:key@node", "http://node/?key=1"] {

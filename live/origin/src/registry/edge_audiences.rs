@@ -32,6 +32,13 @@ impl StreamRegistry {
         EdgeAudience { registry: self.clone(), latest: Vec::new() }
     }
 
+    /// The viewers at all edges behind this node or edge.
+    #[must_use]
+    pub fn edge_viewers(&self) -> u64 {
+        let all = self.shared.edge_audiences.read();
+        all.0.values().map(|totals| u64::from(totals.viewer_counts().total())).sum()
+    }
+
     fn knows(&self, name: &StreamName) -> bool {
         let is_here = self.shared.streams.read().contains_key(name);
         is_here || self.remote_origin(name.as_str()).is_some()
@@ -133,6 +140,7 @@ mod tests {
         near.report(vec![sample("show", 300, 100)]);
         assert_eq!(registry.sample_audiences(), [sample("show", 321, 205)]);
         assert_eq!(registry.cluster_viewers("show").total(), 321);
+        assert_eq!(registry.edge_viewers(), 320);
 
         drop(near);
         assert_eq!(registry.sample_audiences(), [sample("show", 21, 0)]);

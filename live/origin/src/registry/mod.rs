@@ -154,7 +154,7 @@ pub enum StreamError {
     #[error("the back end that must approve this does not answer")]
     Unanswered,
     /// This is an edge that reaches no upstream, and so knows neither streams nor bans.
-    #[error("this edge reaches none of its upstreams")]
+    #[error("this edge has no upstream; its log says why")]
     NoUpstream,
 }
 
