@@ -60,6 +60,11 @@ function start(data, env = {}) {
   return StoaNode.start({ config: CONFIG, data, env, startsWithinMs: WITHIN_MS });
 }
 
+/** @type {(node: StoaNode) => Promise<boolean>} */
+function snapshotFinished(node) {
+  return until("the snapshot", () => !existsSync(join(node.data, "data/cluster/snapshot/building.tmp")), WITHIN_MS);
+}
+
 /** Fills the folder unless an earlier run has, and starts its node anew. */
 async function startFull() {
   const data = join(folder, "full");
@@ -72,7 +77,7 @@ async function startFull() {
     await fill(node, each);
     row("import", elapsed(since), await usage(node));
 
-    await until("the snapshot", () => !existsSync(join(data, "data/cluster/snapshot/building.tmp")), WITHIN_MS);
+    await snapshotFinished(node);
     await node.end("SIGTERM");
     writeFileSync(marker, `${each * CONVERSATIONS}`);
   }
@@ -96,6 +101,8 @@ async function startFull() {
  * @type {(full: StoaNode, load: Load) => Promise<void>}
  */
 async function cost(full, load) {
+  await snapshotFinished(full);
+
   // With one message in each conversation, because the first costs more.
   const empty = await start(join(scratch, "empty"));
   await fill(empty, 1);
