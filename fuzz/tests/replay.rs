@@ -94,6 +94,7 @@ replays! {
     any_payload_is_described_and_rewritten_in_place "payload_descriptor";
     only_the_handle_of_a_data_track_packet_changes "data_track_packet";
     any_packet_trailer_is_cut_off_or_left "packet_trailer";
+    no_message_breaks_an_edge_or_its_upstream "edge_messages";
     any_order_of_packets_keeps_the_forwarding_promises "rtp_rewriting";
     any_header_is_written_as_it_was_read "rtp_header";
     any_descriptor_names_a_layer_or_is_refused "dependency_descriptor";
