@@ -110,7 +110,7 @@ scenario("a node beyond the limit stands by until a voter is removed, and a lear
   await until("a standby", () => logged(cluster, "the node stands by"));
   await hasRoles(first, [1, 3], [2, 4]);
   assert.deepEqual(cluster.all.map(({ data }) => existsSync(join(data, "data/cluster/identity/ca.key"))), [true, false, true, true]);
-  assert.match(await command(first, "status"), /1 +voter +\w+ +frankfurt .*2 +learner \(never votes\) +follows +tokyo .*4 +standby +follows +oregon /s);
+  assert.match(await command(first, "status"), /1 +voter .* frankfurt\n +2 +learner \(never votes\) +follows .* tokyo\n.*\n +4 +standby +follows .* oregon\n/);
 
   await listsNearest(learner, "", ["tokyo", "oregon", "frankfurt"]);
   await listsNearest(voter, "region=oregon", ["oregon", "tokyo", "frankfurt"]);

@@ -31,8 +31,11 @@ impl Drop for Progress {
 }
 
 pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
+    // Scripts count the columns, so the region comes last, and only in a cluster that has any.
+    let mut processes = status.nodes.iter().filter_map(|node| node.process.as_ref());
+    let region = if processes.any(|process| process.region.is_some()) { "region" } else { "" };
     let head =
-        [" node", "role", "state", "region", "address", "http", "program", "levels", "applied"];
+        [" node", "role", "state", "address", "http", "program", "levels", "applied", region];
     let rows = status.nodes.iter().map(|node| {
         let state = match (node.leads, node.linked) {
             (true, _) => "leads",
@@ -54,12 +57,12 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
             format!("{:>5}", node.node),
             role.to_owned(),
             state.to_owned(),
-            or_dash(node.process.as_ref().and_then(|process| process.region.as_ref())),
             given(&node.address),
             given(&node.http),
             or_dash(node.program.as_ref()),
             or_dash(levels),
             or_dash(node.applied),
+            node.process.as_ref().and_then(|process| process.region.clone()).unwrap_or_default(),
         ]
     });
     table(head, rows)?;
