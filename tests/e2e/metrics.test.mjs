@@ -6,6 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Cluster } from "../harness/cluster.mjs";
+import { startEdge } from "../harness/edge.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 
@@ -30,14 +31,19 @@ scenario("promtool objects to released aliases only", shared, async () => {
   assert.match(all.output, /^livekit_room_total /m);
 });
 
-scenario("every metric of the manual is there from the start, with its labels", {}, async ({ later }) => {
+scenario("every metric of the manual is there from the start, with its labels", shared, async ({ later }) => {
   const text = await scrape(later(await Cluster.start(2)).all[0]);
+  const ofEdge = await scrape(later(await startEdge([shared.node])));
+  // Alerts tell an edge from a node by it.
+  const edgesOnly = "stoa_edge_linked";
+  assert.equal(hasSample(text, edgesOnly), false);
+
   const listed = [...(await read("docs/reference/metrics.md")).matchAll(/^- `(\w+)(?:\{(.*?)\})?`/gm)];
   assert.ok(listed.length > 100);
   for (const [, name, labels] of listed) {
     const pairs = labels?.split(",").map((label) => `${label}="[^"]+"`);
     const sample = new RegExp(`^${name}(_count)?${pairs ? `\\{${pairs}\\}` : ""} \\d`, "m");
-    assert.ok(sample.test(text), name);
+    assert.ok(sample.test(name === edgesOnly ? ofEdge : text), name);
   }
 });
 
