@@ -10,7 +10,7 @@ use live_origin::{
     registry::{self, StreamError},
     rtmp::RtmpServer,
 };
-use live_service::edges::EdgePlayback;
+use live_service::edges::start_playback;
 use platform_http::{Clock, Error};
 use platform_tls::Tls;
 use proto::error::{ErrorCode, NodeError};
@@ -45,8 +45,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff: tcp, .. } =
         media::start_shards(&config, &addresses)?;
     let mixer = live_service::worker(&live.worker);
-    let playback =
-        EdgePlayback::start(&registry, mixer.as_deref(), live.transcoders, &shards, events);
+    let playback = start_playback(&registry, mixer.as_deref(), live.transcoders, &shards, events);
 
     let mut http = config.http_settings();
     let tls = Tls::from_files(crate::tls::settings(&config)?).await?;
@@ -64,7 +63,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let routes = live_origin::http::router(registry.clone(), hls.clone())
         .merge(uplink.router())
         .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
-    let gateway = EdgeGateway::new(http, Box::new(playback), health(uplink.clone(), registry));
+    let gateway = EdgeGateway::new(http, playback, health(uplink.clone(), registry));
     tokio::spawn(gateway.serve(http_listener, routes, hls.files()));
 
     tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");

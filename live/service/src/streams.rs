@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::BoxFuture;
-use live_core::{
-    failover::Input,
-    url_signing::{AccessRequest, Action, Protocol},
-};
+use live_core::{failover::Input, url_signing::Protocol};
 use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
@@ -19,7 +16,7 @@ use crate::{
     buckets::Buckets,
     egress::TargetGuard,
     pull::Pulls,
-    whep::{Whep, refusal_of},
+    whep::{Whep, refusal_of, visit},
 };
 
 /// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
@@ -58,7 +55,7 @@ impl Streams {
 
 impl Playback for Streams {
     fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
-        self.registry.check(&visit(Protocol::Whep, stream, watcher)).is_ok()
+        self.whep.admits(stream, watcher)
     }
 
     fn watch<'a>(
@@ -66,10 +63,7 @@ impl Playback for Streams {
         stream: &'a StreamName,
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
-        Box::pin(async move {
-            let seat = self.registry.watch(&visit(Protocol::Whep, stream, who)).await;
-            self.whep.watch(seat.map_err(refusal_of)?, who.query)
-        })
+        Playback::watch(&self.whep, stream, who)
     }
 }
 
@@ -144,22 +138,5 @@ impl Origin for Streams {
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
         Box::pin(async move { self.whep.publish(&visit(Protocol::Whip, stream, who)).await })
-    }
-}
-
-pub(crate) fn visit<'a>(
-    protocol: Protocol,
-    stream: &'a StreamName,
-    who: &StreamClient<'a>,
-) -> AccessRequest<'a> {
-    let StreamClient { query, referer, address } = *who;
-    let action = if protocol == Protocol::Whip { Action::Push } else { Action::Play };
-    AccessRequest {
-        action,
-        protocol,
-        stream: stream.as_str(),
-        query,
-        referer,
-        address: Some(address),
     }
 }

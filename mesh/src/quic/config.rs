@@ -36,7 +36,7 @@ const CONNECTION_WINDOW: u32 = 32 << 20;
 /// Streams that the other side may have open. quinn allocates their tables before the handshake.
 const STREAMS_MAX: u32 = 1024;
 /// The same on a member's bulk connection, where each pulled live stream takes one. Their tables
-/// take half a megabyte, which no stranger may cost.
+/// take half a megabyte, which only a member may cost.
 pub(super) const BULK_STREAMS_MAX: u32 = 14_000;
 /// The server name in a probe, which no certificate has.
 pub(super) const ANY_NODE: &str = "any.stoa";

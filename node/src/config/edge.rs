@@ -120,7 +120,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Checks what a node is told about edges. An edge must get nothing with which it could write.
+    /// Checks a node's keys for edges. An edge must get nothing with which it could write.
     pub(super) fn check_edge_keys(&self) -> anyhow::Result<()> {
         ensure!(
             self.edge == EdgeConfig::default(),

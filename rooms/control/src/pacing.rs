@@ -1,7 +1,7 @@
 //! Delivery of events to sessions: at once, or paced.
 //!
 //! Waking thousands of sessions together stalls every other task of the node, chat included. So
-//! what a whole large room is told without hurry is held back, and released a few sessions at a
+//! events for a large room that are not urgent are held back, and released a few sessions at a
 //! time. A session still gets its events in order: one that is not paced takes the held ones along.
 
 use std::time::Duration;

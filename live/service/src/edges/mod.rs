@@ -6,4 +6,4 @@
 mod list;
 mod playback;
 
-pub use self::{list::endpoints, playback::EdgePlayback};
+pub use self::{list::endpoints, playback::start_playback};

@@ -22,7 +22,8 @@ use std::{
     },
 };
 
-use live_core::url_signing::AccessRequest;
+use futures_util::future::BoxFuture;
+use live_core::url_signing::{AccessRequest, Action, Protocol};
 use live_origin::{
     StreamRegistry,
     registry::{self, StreamError},
@@ -32,7 +33,10 @@ use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},
 };
-use rooms_signal::node_api::{NodeError, ViewerMessage};
+use rooms_signal::{
+    node_api::{NodeError, ViewerMessage},
+    streams::{Playback, StreamClient},
+};
 use sfu_shard::{
     Events, ShardHandle,
     api::{Command, Event},
@@ -126,6 +130,23 @@ impl Whep {
         let encoder = WhipPublisher::new(Arc::clone(&self.0), peer, publisher);
         tokio::spawn(encoder.run(messages, events));
         Ok(messages_out)
+    }
+}
+
+impl Playback for Whep {
+    fn admits(&self, stream: &StreamName, watcher: &StreamClient<'_>) -> bool {
+        self.0.registry.check(&visit(Protocol::Whep, stream, watcher)).is_ok()
+    }
+
+    fn watch<'a>(
+        &'a self,
+        stream: &'a StreamName,
+        who: &'a StreamClient<'a>,
+    ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>> {
+        Box::pin(async move {
+            let seat = self.0.registry.watch(&visit(Protocol::Whep, stream, who)).await;
+            self.watch(seat.map_err(refusal_of)?, who.query)
+        })
     }
 }
 
@@ -241,4 +262,22 @@ pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
         StreamError::Unanswered => (ErrorCode::CallbackUnavailable, Retry::After(FULL_RETRY_AFTER)),
     };
     NodeError { code, message: refused.to_string(), retry }
+}
+
+/// A client of the gateway, for the registry.
+pub(crate) fn visit<'a>(
+    protocol: Protocol,
+    stream: &'a StreamName,
+    who: &StreamClient<'a>,
+) -> AccessRequest<'a> {
+    let StreamClient { query, referer, address } = *who;
+    let action = if protocol == Protocol::Whip { Action::Push } else { Action::Play };
+    AccessRequest {
+        action,
+        protocol,
+        stream: stream.as_str(),
+        query,
+        referer,
+        address: Some(address),
+    }
 }
