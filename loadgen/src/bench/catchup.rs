@@ -101,8 +101,12 @@ async fn come_back(socket: &mut Socket, position: &mut Position) -> Result<Catch
     let mut caught = CatchUpStats { requests: 0, messages: 0, changes: 0, took: Duration::ZERO };
     let mut moved = BTreeMap::new();
     loop {
-        let sync =
-            pb::Sync { user_seq: position.user_seq, heads: position.heads.clone(), limit: PAGE };
+        let sync = pb::Sync {
+            user_seq: position.user_seq,
+            heads: position.heads.clone(),
+            limit: PAGE,
+            ..pb::Sync::default()
+        };
         caught.requests += 1;
         let synced = match socket.ask(ClientBody::Sync(sync)).await? {
             ServerBody::Synced(synced) => synced,
@@ -142,8 +146,13 @@ async fn pull_all(
         while waiting.len() < IN_FLIGHT
             && let Some((conversation, from)) = next.pop()
         {
-            let pull =
-                pb::Pull { conversation: conversation.clone(), from, down: false, limit: PAGE };
+            let pull = pb::Pull {
+                conversation: conversation.clone(),
+                from,
+                down: false,
+                limit: PAGE,
+                thread: None,
+            };
             caught.requests += 1;
             waiting.insert(socket.send(ClientBody::Pull(pull)).await?, conversation);
         }

@@ -227,6 +227,7 @@ fn connected(
             sends_per_second: limits.sends_per_second,
             sends_burst: limits.sends_burst,
             pulls_per_second: limits.pulls_per_second,
+            pulls_burst: limits.pulls_burst,
             batch_frames: number(super::session::BATCH_FRAMES_MAX),
             requests_in_flight: number(limits.in_flight_max),
             presence_subscriptions: number(im_core::hub::SUBSCRIPTIONS_MAX),
