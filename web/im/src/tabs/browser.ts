@@ -1,7 +1,6 @@
 // Cross-tab coordination by Web Locks and BroadcastChannel.
 
-import { randomCode } from "../../core/random";
-import type { Neighbours, Word } from "./tabs";
+import type { Neighbours, Word } from "./tabs.js";
 
 /** The tabs in which `user` reads messages; undefined where the browser has no locks, as on pages without TLS. */
 export function neighboursOf(user: string): Neighbours | undefined {
@@ -15,7 +14,7 @@ export function neighboursOf(user: string): Neighbours | undefined {
       return () => channel.close();
     },
     lead: (force, taken, lost) => lead(name, force, taken, lost),
-    name: () => randomCode(12),
+    name: () => crypto.randomUUID(),
   };
 }
 

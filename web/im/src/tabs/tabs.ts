@@ -1,7 +1,7 @@
 // Socket sharing between tabs. The server allows one socket per device, and a browser is one device: the leader tab
 // holds the socket and relays for the others. When it closes, the next one leads. Pure.
 
-import type { Host, SocketLike } from "@stoa/im";
+import type { Host, SocketLike } from "../host.js";
 
 /** Messages between tabs. `from` and `to` are sockets of follower tabs. */
 export type Word =

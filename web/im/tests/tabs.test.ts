@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Link } from "@stoa/im";
-import { FakeHost, settle } from "../../im/tests/fake";
-import { Tabs, type Neighbours, type Word } from "../messages/tabs/tabs";
+import { Link } from "../src/link";
+import { FakeHost, settle } from "./fake";
+import { Tabs, type Neighbours, type Word } from "../src/tabs/tabs";
 
 /** The tabs of one browser: a lock that one of them has, and a channel between them. */
 class Browser {
