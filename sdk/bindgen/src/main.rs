@@ -1,0 +1,3 @@
+//! Writes the Kotlin, Swift and Python sources for the chat library.
+
+fn main() {}

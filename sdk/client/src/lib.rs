@@ -1,0 +1,1 @@
+//! The chat client for Rust, and under the other languages.

@@ -1,0 +1,196 @@
+//! The core's state, and the methods by which a driver runs it.
+
+use std::time::Duration;
+
+use prost::Message as _;
+
+use crate::{
+    Interests, Now, Output, Token, TokenError, Topic,
+    conversations::Conversations,
+    dispatch::Dispatcher,
+    history::HistoryWork,
+    link::{Incoming, Link},
+    live_chat::LiveChats,
+    model::{Connection, Status},
+    outbox::Outbox,
+    output::OutputQueue,
+    pb,
+    people::People,
+    record::Stored,
+    requests::RequestQueue,
+    sync::SyncState,
+    threads::ThreadWork,
+    time::Timer,
+    typing::Typists,
+    unsynced::UnsyncedChanges,
+};
+
+/// Who and what the client is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Config {
+    /// The account that the store belongs to.
+    pub user: String,
+    /// The id of this installation.
+    pub device: String,
+    /// What it runs on.
+    pub platform: pb::Platform,
+    /// The application's version, for the server's logs.
+    pub app_version: String,
+    /// A random number, so that clients do not all reconnect at once.
+    pub seed: u64,
+}
+
+/// One account's chat on one device. The crate's documentation has its loop.
+#[derive(Debug)]
+pub struct ChatCore {
+    pub(crate) user: String,
+    pub(crate) timer: Timer,
+    pub(crate) out: OutputQueue,
+    pub(crate) link: Link,
+    pub(crate) dispatcher: Dispatcher,
+    pub(crate) interests: Interests,
+    pub(crate) sync: SyncState,
+    pub(crate) conversations: Conversations,
+    pub(crate) history: HistoryWork,
+    pub(crate) threads: ThreadWork,
+    pub(crate) outbox: Outbox,
+    pub(crate) unsynced: UnsyncedChanges,
+    pub(crate) requests: RequestQueue,
+    pub(crate) people: People,
+    pub(crate) typists: Typists,
+    pub(crate) live_chats: LiveChats,
+    /// The status that the driver last heard of.
+    announced: Status,
+}
+
+impl ChatCore {
+    /// A core that starts to connect at its first poll.
+    #[must_use]
+    pub fn new(config: Config, stored: Stored) -> Self {
+        let mut core = Self {
+            user: config.user.clone(),
+            timer: Timer::default(),
+            out: OutputQueue::default(),
+            link: Link::new(config),
+            dispatcher: Dispatcher::default(),
+            interests: Interests::default(),
+            sync: SyncState::new(stored.progress),
+            history: HistoryWork::new(&stored.conversations),
+            conversations: Conversations::new(stored.conversations),
+            threads: ThreadWork::default(),
+            outbox: Outbox::new(stored.outgoing),
+            unsynced: UnsyncedChanges::new(stored.unsynced),
+            requests: RequestQueue::default(),
+            people: People::default(),
+            typists: Typists::default(),
+            live_chats: LiveChats::default(),
+            announced: Status { connection: Connection::Offline, synced: false },
+        };
+
+        // The cache may have been dropped under the outbox.
+        core.list_outbox_conversations();
+        core
+    }
+
+    /// Takes the result of [`Output::FetchToken`].
+    pub fn handle_token(&mut self, now: Now, token: Result<Token, TokenError>) {
+        self.timer.now = now;
+        self.link.handle_token(&self.timer, token, &mut self.out);
+    }
+
+    /// The socket of [`Output::Connect`] is open.
+    pub fn handle_opened(&mut self, now: Now) {
+        self.timer.now = now;
+        self.link.handle_opened(&self.timer, &mut self.out);
+    }
+
+    /// The socket could not be opened or has ended, with the WebSocket close code if there was one.
+    pub fn handle_closed(&mut self, now: Now, code: Option<u16>) {
+        self.timer.now = now;
+        self.link.handle_closed(&self.timer, code.map(u32::from), None, &mut self.out);
+    }
+
+    /// Takes a binary message of the socket.
+    pub fn handle_frame(&mut self, now: Now, bytes: &[u8]) {
+        self.timer.now = now;
+        match pb::ServerFrame::decode(bytes) {
+            Ok(pb::ServerFrame { body: Some(pb::server_frame::Body::Batch(batch)), .. }) => {
+                batch.frames.into_iter().for_each(|frame| self.on_frame(frame));
+            }
+            Ok(frame) => self.on_frame(frame),
+            Err(_) => self.link.handle_unreadable(&self.timer, &mut self.out),
+        }
+    }
+
+    /// The device's network has changed: a socket is replaced, and a back-off is cut short.
+    pub fn handle_network_change(&mut self, now: Now) {
+        self.timer.now = now;
+        self.link.reconnect(&mut self.out);
+        self.dispatcher.end_pauses();
+    }
+
+    /// Replaces what the application shows.
+    pub fn set_interests(&mut self, interests: Interests) {
+        let before = std::mem::replace(&mut self.interests, interests);
+
+        // A notification may open a conversation before the list has reached it.
+        for id in self.interests.conversations() {
+            if !before.shows(&id) && self.conversations.get(&id).is_none() {
+                self.conversations.mark_stale(&id);
+            }
+        }
+
+        self.threads.keep_only(&self.interests);
+        self.people.keep_only(&self.interests);
+        self.live_chats.keep_only(&self.interests);
+    }
+
+    /// The next thing to do, or `None` until there is input or [`Self::poll_timeout`] has come.
+    pub fn poll_output(&mut self, now: Now) -> Option<Output> {
+        self.timer.now = now;
+        if let Some(output) = self.pop_output() {
+            return Some(output);
+        }
+
+        // Requests are chosen only now, when the driver has said what the changed views need.
+        self.timer.wake_at = None;
+        self.link.advance(&mut self.timer, &mut self.out);
+        self.dispatch();
+        self.pop_output()
+    }
+
+    /// The `uptime` at which to poll again. It is valid after `poll_output` returned `None`.
+    #[must_use]
+    pub const fn poll_timeout(&self) -> Option<Duration> {
+        self.timer.wake_at
+    }
+
+    /// Where the client stands. It is never `Suspended`: a suspended client has no core.
+    #[must_use]
+    pub fn status(&self) -> Status {
+        let connection = self.link.connection();
+        Status { connection, synced: connection == Connection::Online && self.sync.has_caught_up() }
+    }
+
+    fn pop_output(&mut self) -> Option<Output> {
+        self.conversations.flush(&mut self.out);
+
+        let status = self.status();
+        if std::mem::replace(&mut self.announced, status) != status {
+            self.out.changed(Topic::Status);
+        }
+        self.out.pop()
+    }
+
+    fn on_frame(&mut self, frame: pb::ServerFrame) {
+        match self.link.handle_frame(&self.timer, frame, &mut self.out) {
+            Some(Incoming::Connected { resumed }) => {
+                self.sync.on_connected();
+                self.people.on_connected(resumed);
+            }
+            Some(Incoming::Response { rid, body }) => self.on_response(rid, body),
+            Some(Incoming::Push(body)) => self.on_push(body),
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Live chats: joining them on every socket, and putting their batches in order.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{
+    ChatCore, Interests, Topic,
+    dispatch::{Lane, Purpose, RequestError, RequestResult},
+    link::{RateClass, Urgency},
+    model::{LiveChat, LiveChatState},
+    output::OutputQueue,
+    pb,
+    pb::{client_frame::Body as Request, server_frame::Body as Response},
+};
+
+/// As many as the server hands to those who join.
+const MESSAGES_MAX: usize = 200;
+
+/// The live chats that the application shows.
+#[derive(Debug, Default)]
+pub(crate) struct LiveChats {
+    rooms: BTreeMap<String, Room>,
+    /// Those that it has closed, and that the server may still send.
+    to_leave: BTreeSet<String>,
+}
+
+#[derive(Debug, Default)]
+struct Room {
+    epoch: u64,
+    view: LiveChat,
+}
+
+impl LiveChats {
+    pub(crate) fn keep_only(&mut self, interests: &Interests) {
+        let is_closed = |room: &String, _: &mut Room| !interests.live_chats.contains_key(room);
+        self.to_leave.extend(self.rooms.extract_if(.., is_closed).map(|(room, _)| room));
+
+        for room in interests.live_chats.keys() {
+            self.to_leave.remove(room);
+            self.rooms.entry(room.clone()).or_default();
+        }
+    }
+
+    pub(crate) fn on_disconnected(&mut self, out: &mut OutputQueue) {
+        for (name, room) in &mut self.rooms {
+            if room.view.state == LiveChatState::Joined {
+                room.view.state = LiveChatState::Joining;
+                out.changed(Topic::LiveChat(name.clone()));
+            }
+        }
+    }
+
+    pub(crate) fn on_batch(&mut self, batch: pb::LiveBatch, out: &mut OutputQueue) {
+        let found = self.rooms.get_mut(&batch.room);
+        let Some(Room { epoch, view }) = found.filter(|room| batch.epoch >= room.epoch) else {
+            return;
+        };
+
+        if batch.epoch > *epoch {
+            *epoch = batch.epoch;
+            *view = LiveChat { state: view.state.clone(), ..LiveChat::default() };
+        }
+
+        // An urgent batch overtakes others.
+        view.likes = view.likes.max(batch.likes);
+        view.audience = batch.audience;
+        view.messages.extend(batch.messages.into_iter().map(Into::into));
+        view.messages.sort_by_key(|message| message.offset);
+        view.messages.dedup_by_key(|message| message.offset);
+        view.messages.drain(..view.messages.len().saturating_sub(MESSAGES_MAX));
+        out.changed(Topic::LiveChat(batch.room));
+    }
+
+    pub(crate) fn set_state(&mut self, room: &str, state: LiveChatState, out: &mut OutputQueue) {
+        if let Some(known) = self.rooms.get_mut(room) {
+            known.view.state = state;
+            out.changed(Topic::LiveChat(room.to_owned()));
+        }
+    }
+}
+
+impl ChatCore {
+    /// A live chat in [`Interests::live_chats`].
+    #[must_use]
+    pub fn live_chat(&self, room: &str) -> Option<&LiveChat> {
+        self.live_chats.rooms.get(room).map(|room| &room.view)
+    }
+
+    pub(crate) fn is_joining_live_chat(&self, room: &str) -> bool {
+        self.live_chat(room).is_some_and(|chat| chat.state == LiveChatState::Joining)
+    }
+
+    pub(crate) fn dispatch_live_chats(&mut self) {
+        // Leaving comes first, because a session may be in only a few.
+        for room in self.live_chats.to_leave.clone() {
+            let lane = Lane::LiveChat(room.clone());
+            if self.may_start(&lane, RateClass::Other, Urgency::Foreground) {
+                self.live_chats.to_leave.remove(&room);
+                self.start(lane, Request::LiveLeave(pb::LiveLeave { room }), Purpose::None);
+            }
+        }
+
+        for (room, token) in self.interests.live_chats.clone() {
+            let lane = Lane::LiveChat(room.clone());
+            if self.is_joining_live_chat(&room)
+                && self.may_start(&lane, RateClass::Other, Urgency::Foreground)
+            {
+                let request = Request::LiveJoin(pb::LiveJoin { room: room.clone(), token });
+                self.start(lane, request, Purpose::LiveJoin(room));
+            }
+        }
+    }
+
+    pub(crate) fn on_live_joined(&mut self, room: &str, result: RequestResult) {
+        match result {
+            Ok(Response::LiveJoined(joined)) => {
+                self.live_chats.set_state(room, LiveChatState::Joined, &mut self.out);
+                let Some(state) = joined.state else { return };
+
+                // It is the whole state, also if a back end has removed messages or the chat has
+                // begun again with a lower epoch.
+                if let Some(known) = self.live_chats.rooms.get_mut(room) {
+                    let newest = state.messages.iter().map(|message| message.offset).max();
+                    let is_same_epoch = known.epoch == state.epoch;
+                    known.view.messages.retain(|own| is_same_epoch && Some(own.offset) > newest);
+                    known.epoch = known.epoch.min(state.epoch);
+                }
+                self.live_chats.on_batch(state, &mut self.out);
+            }
+            Err(RequestError::Refused(error)) => {
+                self.dispatcher.end_pause(&Lane::LiveChat(room.to_owned()));
+                let state = LiveChatState::Refused { failure: error.into() };
+                self.live_chats.set_state(room, state, &mut self.out);
+            }
+            Ok(_) | Err(RequestError::Deferred | RequestError::Unknown) => {}
+        }
+    }
+}

@@ -1,0 +1,391 @@
+//! The user's messages, from the moment they are sent until they are in the history.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use crate::{
+    ChatCore, Error, Now, Output,
+    conversations::Update,
+    dispatch::{Lane, Purpose, RequestError, RequestResult},
+    ids::{self, Cmid},
+    link::{RateClass, Urgency},
+    model::{Content, SendOptions},
+    pb,
+    pb::{client_frame::Body as Request, server_frame::Body as Response},
+    record::{OutgoingRecord, SendOutcome, UploadRecord, Write},
+};
+
+/// How many messages may wait, failed ones included.
+pub const OUTBOX_MAX: usize = 1_000;
+const UPLOADS_MAX: usize = 2;
+const UPLOAD_RETRY_AFTER: Duration = Duration::from_secs(2);
+/// The server remembers a `cmid` for a week. An older message might be stored twice, so it waits for
+/// the user; a day is left for clocks that differ.
+const AGE_MAX_MS: u64 = 6 * 24 * 60 * 60 * 1_000;
+/// A message that is stored is usually pushed at once. After this long it is fetched.
+const ECHO_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// What a new message holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "one is made for each message, and not kept")]
+pub enum Draft {
+    /// Content that is ready.
+    Content(Content),
+    /// A file that the driver keeps under the message's `cmid`.
+    File {
+        /// The name that recipients see.
+        name: String,
+        /// Its size.
+        bytes: u64,
+    },
+}
+
+/// What became of [`Output::Upload`].
+#[derive(Clone, Debug, PartialEq)]
+pub enum UploadOutcome {
+    /// The server has made an upload with this id. Another outcome follows.
+    Created(String),
+    /// The server has the file, and describes it with this content.
+    Done(Box<pb::Content>),
+    /// It may work later.
+    Interrupted,
+    /// It would fail again.
+    Failed(pb::Error),
+}
+
+/// The messages that wait.
+#[derive(Debug)]
+pub(crate) struct Outbox {
+    /// By position.
+    records: BTreeMap<u64, OutgoingRecord>,
+    uploading: BTreeSet<Cmid>,
+}
+
+impl Outbox {
+    pub(crate) fn new(records: Vec<OutgoingRecord>) -> Self {
+        let records = records.into_iter().map(|record| (record.position, record)).collect();
+        Self { records, uploading: BTreeSet::new() }
+    }
+
+    pub(crate) fn find(&self, cmid: &[u8]) -> Option<&OutgoingRecord> {
+        self.records.values().find(|record| record.cmid == cmid)
+    }
+
+    fn of<'a>(&'a self, conversation: &'a str) -> impl Iterator<Item = &'a OutgoingRecord> {
+        self.records.values().filter(move |record| record.conversation == conversation)
+    }
+
+    fn next_position(&self) -> u64 {
+        self.records.last_key_value().map_or(1, |(position, _)| position + 1)
+    }
+}
+
+impl ChatCore {
+    /// Puts a message into the outbox. It is safe once the next commit has succeeded.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id or content that cannot be sent, and
+    /// [`Error::Full`].
+    pub fn send(
+        &mut self,
+        now: Now,
+        cmid: Cmid,
+        conversation: &str,
+        draft: Draft,
+        options: SendOptions,
+    ) -> Result<(), Error> {
+        ids::check_conversation(&self.user, conversation)?;
+        if self.outbox.records.len() >= OUTBOX_MAX {
+            return Err(Error::full("the outbox", OUTBOX_MAX));
+        }
+        if self.outbox.find(&cmid).is_some() {
+            return Err(Error::invalid("cmid", "the outbox has a message with this id"));
+        }
+
+        let (content, upload) = match draft {
+            Draft::Content(content) => (Some(content.try_into()?), None),
+            Draft::File { name, bytes } => (None, Some(UploadRecord { name, bytes, id: None })),
+        };
+        self.save_outgoing(OutgoingRecord {
+            cmid: cmid.to_vec(),
+            conversation: conversation.to_owned(),
+            position: self.outbox.next_position(),
+            created_at: now.unix_ms,
+            content,
+            options: options.into(),
+            upload,
+            outcome: None,
+        });
+
+        self.typists.on_sent(conversation);
+        self.list_for_outbox(conversation, now.unix_ms);
+        Ok(())
+    }
+
+    /// Sends a failed message again, behind those that wait. This also confirms one that is too old.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if the outbox has no such message that has failed.
+    pub fn resend(&mut self, now: Now, cmid: Cmid) -> Result<(), Error> {
+        let has_failed =
+            |record: &&OutgoingRecord| matches!(record.outcome, Some(SendOutcome::Failed(_)));
+        let found = self.outbox.find(&cmid).filter(has_failed).cloned();
+        let mut record = found.ok_or_else(|| Error::invalid("id", "no failed message has it"))?;
+
+        let position = self.outbox.next_position();
+        self.outbox.records.remove(&record.position);
+        record.position = position;
+        record.created_at = now.unix_ms;
+        record.outcome = None;
+
+        // The server deletes a file that is not sent within a day.
+        record.content.take_if(|_| record.upload.is_some());
+        self.save_outgoing(record);
+        Ok(())
+    }
+
+    /// Gives a message up. If an earlier attempt had reached the server, it appears all the same.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if the message is not in the outbox, is in flight, or is stored.
+    pub fn discard(&mut self, cmid: Cmid) -> Result<(), Error> {
+        let found = self.outbox.find(&cmid);
+        let record = found.ok_or_else(|| Error::invalid("id", "the outbox has no such message"))?;
+
+        let is_this = |purpose: &Purpose| matches!(purpose, Purpose::Send(own) if *own == cmid);
+        let is_stored = matches!(record.outcome, Some(SendOutcome::Stored(_)));
+        if is_stored || self.dispatcher.purposes().any(is_this) {
+            return Err(Error::invalid("id", "the message has gone to the server; recall it"));
+        }
+
+        let conversation = record.conversation.clone();
+        self.remove_outgoing(record.position);
+
+        let is_local = self.conversations.get(&conversation).is_some_and(|own| own.is_local);
+        if is_local && self.outbox.of(&conversation).next().is_none() {
+            self.remove_conversation(&conversation);
+            self.conversations.mark_stale(&conversation);
+        }
+        Ok(())
+    }
+
+    /// Takes the outcome of [`Output::Upload`].
+    pub fn handle_upload(&mut self, now: Now, cmid: Cmid, outcome: UploadOutcome) {
+        self.timer.now = now;
+        let found = self.outbox.find(&cmid).filter(|_| self.outbox.uploading.contains(&cmid));
+        let Some(mut record) = found.cloned() else { return };
+
+        if !matches!(outcome, UploadOutcome::Created(_)) {
+            self.outbox.uploading.remove(&cmid);
+        }
+        match outcome {
+            UploadOutcome::Created(id) => {
+                record.upload = record.upload.map(|upload| UploadRecord { id: Some(id), ..upload });
+            }
+            UploadOutcome::Done(content) => record.content = Some(*content),
+            UploadOutcome::Failed(error) => record.outcome = Some(SendOutcome::Failed(error)),
+            UploadOutcome::Interrupted => {
+                return self.pause(Lane::Upload(cmid), UPLOAD_RETRY_AFTER);
+            }
+        }
+        self.save_outgoing(record);
+    }
+
+    /// Starts the first waiting message of each conversation, and uploads.
+    pub(crate) fn dispatch_outbox(&mut self) {
+        let mut taken = BTreeSet::new();
+        for position in self.outbox.records.keys().copied().collect::<Vec<_>>() {
+            let Some(record) = self.outbox.records.get(&position) else { continue };
+            let Ok(cmid) = Cmid::try_from(record.cmid.as_slice()) else { continue };
+            let conversation = record.conversation.clone();
+            let age_ms = self.timer.now.unix_ms.saturating_sub(record.created_at);
+
+            match record.outcome {
+                Some(SendOutcome::Failed(_)) => {}
+                Some(SendOutcome::Stored(seq)) => self.fetch_echo(cmid, &conversation, seq),
+                None if age_ms > AGE_MAX_MS && !self.is_in_progress(cmid, &conversation) => {
+                    self.set_outcome(cmid, Some(SendOutcome::Failed(too_old())));
+                }
+                None if record.content.is_none() => {
+                    taken.insert(conversation);
+                    self.start_upload(cmid, position);
+                }
+                None if taken.insert(conversation.clone()) => self.start_send(cmid, position),
+                None => {}
+            }
+        }
+    }
+
+    pub(crate) fn on_sent(&mut self, cmid: Cmid, result: RequestResult) {
+        match result {
+            Ok(Response::Sent(sent)) => {
+                self.set_outcome(cmid, Some(SendOutcome::Stored(sent.seq)));
+                self.pause(Lane::Echo(cmid), ECHO_TIMEOUT);
+                self.settle_outbox(&sent.conversation);
+            }
+            Err(RequestError::Refused(error)) => {
+                self.set_outcome(cmid, Some(SendOutcome::Failed(error)));
+            }
+            Ok(_) | Err(RequestError::Deferred | RequestError::Unknown) => {}
+        }
+    }
+
+    /// Notes that a message of the outbox has arrived from the server, and so is stored there.
+    pub(crate) fn note_echo(&mut self, conversation: &str, message: &pb::Message) {
+        let found = (message.sender == self.user).then(|| self.outbox.find(&message.cmid));
+        let Some(record) = found.flatten().filter(|own| own.conversation == conversation) else {
+            return;
+        };
+
+        // A timeline shows only what is covered, so until then the outbox stands in for it.
+        let Ok(cmid) = Cmid::try_from(record.cmid.as_slice()) else { return };
+        self.set_outcome(cmid, Some(SendOutcome::Stored(message.seq)));
+        self.settle_outbox(conversation);
+    }
+
+    /// Removes the stored messages whose place the history has, or the user cannot see.
+    pub(crate) fn settle_outbox(&mut self, conversation: &str) {
+        let Some(known) = self.conversations.get(conversation) else { return };
+        let is_settled = |record: &&OutgoingRecord| {
+            matches!(record.outcome, Some(SendOutcome::Stored(seq))
+                if seq < known.state.first_visible || known.covered.contains(seq))
+        };
+
+        let settled = self.outbox.of(conversation).filter(is_settled);
+        let positions: Vec<u64> = settled.map(|record| record.position).collect();
+        positions.into_iter().for_each(|position| self.remove_outgoing(position));
+    }
+
+    /// The server may have lost what it had stored. Sending it again does no harm if it has not.
+    pub(crate) fn requeue_lost(&mut self, conversation: &str) {
+        for mut record in self.stored_in(conversation) {
+            record.outcome = None;
+            self.save_outgoing(record);
+        }
+    }
+
+    /// What was stored cannot be fetched any more. What waits or has failed stays in sight.
+    pub(crate) fn on_conversation_removed(&mut self, conversation: &str) {
+        let has_left = ids::group_of(conversation).is_some();
+        if has_left {
+            let stored = self.stored_in(conversation);
+            stored.into_iter().for_each(|record| self.remove_outgoing(record.position));
+        } else {
+            // A private conversation never ends, so this node has not heard of its beginning.
+            self.requeue_lost(conversation);
+        }
+
+        let newest = self.outbox.of(conversation).map(|record| record.created_at).max();
+        if let Some(created_at) = newest {
+            self.ensure_listed(conversation, created_at);
+        }
+    }
+
+    pub(crate) fn list_outbox_conversations(&mut self) {
+        let waiting = self.outbox.records.values();
+        let waiting: Vec<_> =
+            waiting.map(|own| (own.conversation.clone(), own.created_at)).collect();
+        waiting.iter().for_each(|(id, created_at)| self.list_for_outbox(id, *created_at));
+    }
+
+    /// Lists a conversation that the store lacks, and asks the server whether it has it.
+    fn list_for_outbox(&mut self, conversation: &str, created_at: u64) {
+        if self.conversations.get(conversation).is_none() {
+            self.ensure_listed(conversation, created_at);
+            self.conversations.mark_stale(conversation);
+        }
+    }
+
+    fn ensure_listed(&mut self, conversation: &str, created_at: u64) {
+        let state = &mut self.conversations.ensure(conversation).state;
+        state.listed = true;
+        state.active_at = state.active_at.max(created_at);
+    }
+
+    fn stored_in(&self, conversation: &str) -> Vec<OutgoingRecord> {
+        let is_stored =
+            |record: &&OutgoingRecord| matches!(record.outcome, Some(SendOutcome::Stored(_)));
+        self.outbox.of(conversation).filter(is_stored).cloned().collect()
+    }
+
+    fn is_in_progress(&self, cmid: Cmid, conversation: &str) -> bool {
+        self.outbox.uploading.contains(&cmid)
+            || self.dispatcher.is_busy(&Lane::Send(conversation.to_owned()))
+    }
+
+    fn start_send(&mut self, cmid: Cmid, position: u64) {
+        let Some(record) = self.outbox.records.get(&position) else { return };
+        let lane = Lane::Send(record.conversation.clone());
+        if !self.may_start(&lane, RateClass::Send, Urgency::Foreground) {
+            return;
+        }
+
+        let Some(record) = self.outbox.records.get(&position).cloned() else { return };
+        let send = pb::Send {
+            to: Some(pb::send::To::Conversation(record.conversation)),
+            cmid: record.cmid.into(),
+            content: record.content,
+            options: Some(record.options),
+        };
+        self.start(lane, Request::Send(send), Purpose::Send(cmid));
+    }
+
+    fn start_upload(&mut self, cmid: Cmid, position: u64) {
+        let uploading = &self.outbox.uploading;
+        let is_free = uploading.len() < UPLOADS_MAX && !uploading.contains(&cmid);
+        if !is_free || !self.is_idle(&Lane::Upload(cmid)) {
+            return;
+        }
+
+        let record = self.outbox.records.get(&position);
+        if let Some(upload) = record.and_then(|record| record.upload.clone()) {
+            self.outbox.uploading.insert(cmid);
+            self.out.push(Output::Upload { cmid, upload });
+        }
+    }
+
+    /// Fetches a stored message whose push did not come.
+    fn fetch_echo(&mut self, cmid: Cmid, conversation: &str, seq: u64) {
+        if !self.is_idle(&Lane::Echo(cmid)) {
+            return;
+        }
+
+        if self.conversations.get(conversation).is_some_and(|record| record.state.head < seq) {
+            self.update(conversation, Update::Head(seq));
+            self.conversations.mark_stale(conversation);
+        }
+        self.pull_gap(conversation, seq, seq, Urgency::Foreground);
+    }
+
+    fn set_outcome(&mut self, cmid: Cmid, outcome: Option<SendOutcome>) {
+        let changed = self.outbox.find(&cmid).filter(|record| record.outcome != outcome);
+        if let Some(record) = changed.cloned() {
+            self.save_outgoing(OutgoingRecord { outcome, ..record });
+        }
+    }
+
+    fn save_outgoing(&mut self, record: OutgoingRecord) {
+        self.out.write(Write::Outgoing(Box::new(record.clone())));
+        self.outbox.records.insert(record.position, record);
+    }
+
+    fn remove_outgoing(&mut self, position: u64) {
+        let Some(record) = self.outbox.records.remove(&position) else { return };
+        let cmid = Cmid::try_from(record.cmid.as_slice()).ok();
+        if let Some(cmid) = cmid.filter(|cmid| self.outbox.uploading.remove(cmid)) {
+            self.out.push(Output::CancelUpload { cmid });
+        }
+        self.out.write(Write::RemoveOutgoing(Box::new(record)));
+    }
+}
+
+fn too_old() -> pb::Error {
+    pb::Error {
+        name: "TooOld".to_owned(),
+        message: "the message waited for more than six days; send it again to confirm it"
+            .to_owned(),
+        ..pb::Error::default()
+    }
+}

@@ -1,0 +1,134 @@
+//! The application's own requests. They are not stored: each waits for the connection for a while,
+//! and is repeated where that is safe.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crate::{
+    ChatCore, Error, Now, Output, RequestId,
+    dispatch::{Lane, Purpose, RequestError, RequestResult},
+    link::{RateClass, Urgency},
+    model::Connection,
+    pb::{self, client_frame::Body as Request, server_frame::Body as Response},
+};
+
+const WAITING_MAX: usize = 512;
+/// A request is not sent, or sent again, after this long.
+const DEADLINE: Duration = Duration::from_secs(30);
+
+/// The requests that are not in flight, in the order of their calls.
+#[derive(Debug, Default)]
+pub(crate) struct RequestQueue {
+    waiting: BTreeMap<RequestId, AppRequest>,
+    last_id: u64,
+}
+
+#[derive(Debug)]
+pub(crate) struct AppRequest {
+    id: RequestId,
+    body: Request,
+    deadline: Duration,
+    /// Whether an earlier attempt may have had its effect.
+    is_in_doubt: bool,
+}
+
+impl ChatCore {
+    /// Sends any request of the schema. [`Output::Response`] has its result. The views follow by the
+    /// server's pushes, so they may show the effect a little later.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for a frame that belongs to the connection, and [`Error::Full`].
+    pub fn request(&mut self, now: Now, body: Request) -> Result<RequestId, Error> {
+        self.timer.now = now;
+        if let Request::Connect(_) | Request::Batch(_) | Request::Ack(_) | Request::Renew(_) = body
+        {
+            return Err(Error::invalid("request", "the client sends this frame by itself"));
+        }
+        if self.requests.waiting.len() >= WAITING_MAX {
+            return Err(Error::full("the queue of requests", WAITING_MAX));
+        }
+
+        self.requests.last_id += 1;
+        let id = RequestId(self.requests.last_id);
+        let deadline = self.timer.after(DEADLINE);
+        self.requests.waiting.insert(id, AppRequest { id, body, deadline, is_in_doubt: false });
+        Ok(id)
+    }
+
+    pub(crate) fn dispatch_app_requests(&mut self) {
+        // None overtakes one that waits for a rate limit.
+        let mut is_held = false;
+        for (id, request) in std::mem::take(&mut self.requests.waiting) {
+            if let Connection::Ended { reason } = self.link.connection() {
+                self.give_up(&request, Error::Ended { reason });
+            } else if self.timer.is_due(request.deadline) {
+                self.give_up(&request, Error::Unreachable);
+            } else if !is_held && self.may_start_app_request(&request) {
+                self.start_app_request(request);
+            } else {
+                is_held = true;
+                self.requests.waiting.insert(id, request);
+            }
+        }
+    }
+
+    pub(crate) fn on_app_response(&mut self, mut request: AppRequest, result: RequestResult) {
+        match result {
+            Ok(response) => {
+                // The user waits to see its effect.
+                self.dispatcher.end_pause(&Lane::Sync);
+                self.respond(request.id, Ok(response));
+            }
+            Err(RequestError::Refused(error)) => {
+                self.respond(request.id, Err(Error::Refused { failure: error.into() }));
+            }
+            Err(RequestError::Unknown) if !is_repeatable(&request.body) => {
+                self.respond(request.id, Err(Error::OutcomeUnknown));
+            }
+            Err(error @ (RequestError::Deferred | RequestError::Unknown)) => {
+                request.is_in_doubt |= matches!(error, RequestError::Unknown);
+                self.requests.waiting.insert(request.id, request);
+            }
+        }
+    }
+
+    fn may_start_app_request(&mut self, request: &AppRequest) -> bool {
+        let room = match &request.body {
+            Request::LiveSend(pb::LiveSend { room, .. })
+            | Request::LiveLike(pb::LiveLike { room, .. }) => Some(room),
+            _ => None,
+        };
+        let class = RateClass::of(&request.body);
+
+        !room.is_some_and(|room| self.is_joining_live_chat(room))
+            && self.may_start(&Lane::App(request.id.0), class, Urgency::Foreground)
+    }
+
+    fn start_app_request(&mut self, request: AppRequest) {
+        if let Request::Typing(_) | Request::LiveLike(_) = request.body {
+            self.link.tell(&self.timer, request.body, &mut self.out);
+            self.respond(request.id, Ok(Response::Done(pb::Done {})));
+        } else {
+            self.start(Lane::App(request.id.0), request.body.clone(), Purpose::App(request));
+        }
+    }
+
+    fn give_up(&mut self, request: &AppRequest, error: Error) {
+        let error = if request.is_in_doubt { Error::OutcomeUnknown } else { error };
+        self.respond(request.id, Err(error));
+    }
+
+    fn respond(&mut self, id: RequestId, result: Result<Response, Error>) {
+        self.out.push(Output::Response { id, result: Box::new(result) });
+    }
+}
+
+/// Whether a request does no harm if it has its effect twice.
+const fn is_repeatable(request: &Request) -> bool {
+    match request {
+        Request::LiveSend(_) => false,
+        Request::FriendGroupSet(set) => set.number != 0,
+        Request::GroupCreate(pb::GroupCreate { key, .. })
+        | Request::GroupCount(pb::GroupCount { key, .. }) => !key.is_empty(),
+        _ => true,
+    }
+}

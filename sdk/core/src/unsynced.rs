@@ -1,0 +1,227 @@
+//! Read marks and settings of conversations. They show at once, are kept while the client is
+//! offline, and several changes go to the server as one.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crate::{
+    ChatCore, Error, ThreadId,
+    conversations::Update,
+    dispatch::{Lane, Purpose, RequestError, RequestResult},
+    link::{RateClass, Urgency},
+    model::{Event, Mute, SettingsChange},
+    pb,
+    pb::client_frame::Body as Request,
+    record::{UnsyncedRecord, Write},
+};
+
+/// The changes of one conversation, such as a draft's every key, are gathered for this long.
+const SEND_EVERY: Duration = Duration::from_secs(1);
+/// The server's limits. They are checked here, because it refuses a change as a whole.
+const DRAFT_BYTES_MAX: usize = 4 * 1024;
+const FOLDERS_MAX: usize = 5;
+
+/// The changes that the server has not confirmed, by conversation.
+#[derive(Debug)]
+pub(crate) struct UnsyncedChanges {
+    records: BTreeMap<String, UnsyncedRecord>,
+}
+
+impl UnsyncedChanges {
+    pub(crate) fn new(records: Vec<UnsyncedRecord>) -> Self {
+        let records = records.into_iter().map(|record| (record.conversation.clone(), record));
+        Self { records: records.collect() }
+    }
+
+    /// What to apply to a snapshot.
+    pub(crate) fn updates(&self, conversation: &str) -> Vec<Update> {
+        let Some(record) = self.records.get(conversation) else { return Vec::new() };
+        let settings = record.settings.clone().map(Update::Settings);
+        record.read.map(Update::read).into_iter().chain(settings).collect()
+    }
+
+    pub(crate) fn thread_read(&self, conversation: &str, root: u64) -> Option<u64> {
+        self.records.get(conversation)?.thread_reads.get(&root).copied()
+    }
+}
+
+impl ChatCore {
+    /// Marks a conversation as read up to `seq`, or else to its end. With `thread`, it marks only
+    /// the replies in the thread of that root.
+    pub fn mark_read(&mut self, conversation: &str, thread: Option<u64>, seq: Option<u64>) {
+        let Some(known) = self.conversations.get(conversation) else { return };
+        let head = known.state.head;
+        let seq = seq.map_or(head, |seq| seq.min(head));
+
+        match thread {
+            Some(root) => {
+                self.edit_unsynced(conversation, |record| {
+                    let read = record.thread_reads.entry(root).or_default();
+                    *read = seq.max(*read);
+                });
+                if seq == head {
+                    let conversation = conversation.to_owned();
+                    self.out.write(Write::ReadThread { conversation, root });
+                }
+            }
+            None if seq > known.state.read => {
+                self.edit_unsynced(conversation, |record| record.read = Some(seq));
+                self.update_locally(conversation, &Update::read(seq));
+            }
+            None => {}
+        }
+    }
+
+    /// Changes the user's settings of a conversation. Those of a private conversation that has not
+    /// begun, such as its draft, wait for its first message.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id, or a value beyond its limit.
+    pub fn change_settings(
+        &mut self,
+        conversation: &str,
+        change: SettingsChange,
+    ) -> Result<(), Error> {
+        crate::ids::check_conversation(&self.user, conversation)?;
+        if change.draft.as_ref().is_some_and(|draft| draft.len() > DRAFT_BYTES_MAX) {
+            return Err(Error::invalid("draft", format!("has more than {DRAFT_BYTES_MAX} bytes")));
+        }
+        if change.folders.as_ref().is_some_and(|folders| folders.len() > FOLDERS_MAX) {
+            return Err(Error::invalid("folders", format!("are more than {FOLDERS_MAX}")));
+        }
+
+        let waiting = self.unsynced.records.get(conversation);
+        let earlier = waiting.and_then(|record| record.settings.clone()).unwrap_or_default();
+        let settings = pb::ConversationSet {
+            conversation: conversation.to_owned(),
+            pinned: change.pinned.or(earlier.pinned),
+            muted_until: change.mute.map(Mute::to_wire).or(earlier.muted_until),
+            marks: change.marks.or(earlier.marks),
+            draft: change.draft.or(earlier.draft),
+            folders: change.folders.map(|names| pb::Folders { names }).or(earlier.folders),
+        };
+
+        if self.conversations.get(conversation).is_none() {
+            self.conversations.ensure(conversation);
+            self.conversations.mark_stale(conversation);
+        }
+        self.update_locally(conversation, &Update::Settings(settings.clone()));
+        self.edit_unsynced(conversation, |record| record.settings = Some(settings));
+        Ok(())
+    }
+
+    /// Keeps the settings of a private conversation that has not begun in sight, and drops the
+    /// changes of a group that the user is not in.
+    pub(crate) fn keep_or_drop_unsynced(&mut self, conversation: &str) {
+        let Some(record) = self.unsynced.records.get(conversation) else { return };
+        let is_private = crate::ids::group_of(conversation).is_none();
+        let settings = record.settings.clone().filter(|_| is_private);
+
+        if let Some(settings) = &settings {
+            self.conversations.ensure(conversation);
+            self.update_locally(conversation, &Update::Settings(settings.clone()));
+        }
+        self.edit_unsynced(conversation, |record| {
+            record.read = None;
+            record.thread_reads.clear();
+            record.settings = settings;
+        });
+    }
+
+    pub(crate) fn dispatch_unsynced(&mut self) {
+        for id in self.unsynced.records.keys().cloned().collect::<Vec<_>>() {
+            match self.conversations.get(&id) {
+                Some(known) if known.is_local => continue,
+                Some(_) | None => {}
+            }
+
+            let lane = Lane::Unsynced(id.clone());
+            if !self.may_start(&lane, RateClass::Other, Urgency::Background) {
+                continue;
+            }
+
+            if let Some((request, purpose)) = self.unsynced.records.get(&id).and_then(next_request)
+            {
+                self.start(lane, request, purpose);
+            }
+        }
+    }
+
+    pub(crate) fn on_read(&mut self, read: &pb::Read, result: RequestResult) {
+        let id = &read.conversation;
+        match (result, read.thread) {
+            (Err(RequestError::Deferred | RequestError::Unknown), _) => return,
+            (Ok(_), None) => self.update(id, Update::read(read.seq)),
+            (Err(RequestError::Refused(_)), None) => self.conversations.mark_stale(id),
+            (_, Some(root)) => {
+                self.threads.invalidate(&ThreadId { conversation: id.clone(), root });
+            }
+        }
+
+        self.on_confirmed(id, |record| match read.thread {
+            Some(root) => record.thread_reads.retain(|own, seq| *own != root || *seq > read.seq),
+            None => record.read = record.read.filter(|seq| *seq > read.seq),
+        });
+    }
+
+    pub(crate) fn on_settings_stored(&mut self, sent: pb::ConversationSet, result: RequestResult) {
+        let id = sent.conversation.clone();
+        match result {
+            Ok(_) => {
+                // A snapshot in flight may or may not have it, or have another device's later one.
+                if self.dispatcher.is_busy(&Lane::State) {
+                    self.conversations.mark_stale(&id);
+                }
+                self.remember_update(&id, Update::Settings(sent.clone()));
+            }
+            Err(RequestError::Refused(error)) => {
+                self.conversations.mark_stale(&id);
+                let conversation = id.clone();
+                self.out.event(Event::SettingsRefused { conversation, failure: error.into() });
+            }
+            Err(RequestError::Deferred | RequestError::Unknown) => return,
+        }
+
+        self.on_confirmed(&id, |record| {
+            record.settings.take_if(|waiting| *waiting == sent);
+        });
+    }
+
+    /// Removes what the server has answered. What is left goes at once, unless it is newer.
+    fn on_confirmed(&mut self, conversation: &str, remove: impl FnOnce(&mut UnsyncedRecord)) {
+        let before = self.unsynced.records.get(conversation).cloned();
+        self.edit_unsynced(conversation, remove);
+
+        let left = self.unsynced.records.get(conversation);
+        if left.is_none() || left == before.as_ref() {
+            self.pause(Lane::Unsynced(conversation.to_owned()), SEND_EVERY);
+        }
+    }
+
+    fn edit_unsynced(&mut self, conversation: &str, edit: impl FnOnce(&mut UnsyncedRecord)) {
+        let before = self.unsynced.records.remove(conversation).unwrap_or_else(|| UnsyncedRecord {
+            conversation: conversation.to_owned(),
+            ..UnsyncedRecord::default()
+        });
+        let mut record = before.clone();
+        edit(&mut record);
+
+        if record != before {
+            self.out.write(Write::Unsynced(Box::new(record.clone())));
+        }
+        if !record.is_empty() {
+            self.unsynced.records.insert(conversation.to_owned(), record);
+        }
+    }
+}
+
+/// Read marks go first, since they stop notifications.
+fn next_request(record: &UnsyncedRecord) -> Option<(Request, Purpose)> {
+    let of_thread = record.thread_reads.first_key_value().map(|(root, seq)| (*seq, Some(*root)));
+    if let Some((seq, thread)) = record.read.map(|seq| (seq, None)).or(of_thread) {
+        let read = pb::Read { conversation: record.conversation.clone(), seq, thread };
+        return Some((Request::Read(read.clone()), Purpose::Read(read)));
+    }
+
+    let settings = record.settings.clone()?;
+    Some((Request::ConversationSet(settings.clone()), Purpose::Settings(settings)))
+}

@@ -1,0 +1,1 @@
+//! The chat client as a library for Kotlin, Swift and Python.

@@ -1,0 +1,1 @@
+//! Chat clients against the server's state machine, with seeded faults.

@@ -1,0 +1,1 @@
+//! The offline store of a chat client, in SQLite.
