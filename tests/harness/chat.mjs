@@ -79,14 +79,17 @@ export class ChatError extends Error {
   }
 }
 
+/** A fresh copy of the types of the socket's frames: `{client, server}`. */
+export function loadFrameTypes() {
+  const root = new protobuf.Root();
+  root.resolvePath = (_, target) => join(SCHEMA, target);
+  root.loadSync("stoa/im/v1/im.proto");
+  return { client: root.lookupType("stoa.im.v1.ClientFrame"), server: root.lookupType("stoa.im.v1.ServerFrame") };
+}
+
 let schema;
 function protobufCodec() {
-  schema ??= (() => {
-    const root = new protobuf.Root();
-    root.resolvePath = (_, target) => join(SCHEMA, target);
-    root.loadSync("stoa/im/v1/im.proto");
-    return { client: root.lookupType("stoa.im.v1.ClientFrame"), server: root.lookupType("stoa.im.v1.ServerFrame") };
-  })();
+  schema ??= loadFrameTypes();
   const { client, server } = schema;
   return {
     protocol: "stoa.im.v1.pb",

@@ -1,0 +1,24 @@
+title: local search works offline, finds Chinese and Japanese, and forgets what was recalled or edited
+steps:
+  - bob.say: {conversation: $chat, text: 明天我们去北京开会}
+  - bob.say: {conversation: $chat, text: 東京タワーで会いましょう}
+  - bob.say: {conversation: $chat, text: The Password is swordfish}
+  - bob.say: {conversation: $chat, text: Meeting at nine}
+  - cleo.say: {conversation: c:$ada:$cleo, text: another meeting}
+  - app.open
+  - app.watch: {conversation: $chat}
+  - app.watch: {conversation: c:$ada:$cleo}
+  - converge
+  - app.search: {words: swordfish password, finds: [{conversation: $chat, seq: 3}]}
+  - bob.withdraw: {conversation: $chat, seq: 3}
+  - bob.edit: {conversation: $chat, seq: 4, content: {text: {text: Meeting at eleven}}}
+  - converge
+  - network.offline
+  - app.search: {words: 北京, finds: [{seq: 1}]}
+  - app.search: {words: タワー, finds: [{seq: 2}]}
+  - app.search: {words: 会, finds: [{seq: 2}, {seq: 1}]}
+  - app.search: {words: meeting, finds: [{conversation: c:$ada:$cleo}, {conversation: $chat, seq: 4}]}
+  - app.search: {words: meeting, conversation: $chat, finds: [{seq: 4}]}
+  - app.search: {words: eleven, finds: [{seq: 4}]}
+  - app.search: {words: nine, finds: []}
+  - app.search: {words: swordfish, finds: []}
