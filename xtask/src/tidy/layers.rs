@@ -19,6 +19,7 @@ pub(crate) const ORDER: &[&str] = &[
     "operators",
     "gateway",
     "node",
+    "sdk",
     "loadgen",
     "chaos",
     "fuzz",
@@ -39,6 +40,7 @@ pub(crate) const PURE: &[&str] = &[
     "rooms-whip",
     "live-core",
     "media-subtitles",
+    "sdk-core",
 ];
 
 /// What a pure package may not reach by any path of normal dependencies: runtimes, sockets, disks,
