@@ -1,1 +1,5 @@
-//! Tests of the parts that need no server.
+//! The core's plain functions. `sdk-simulation` tries the state machine against the server's.
+
+mod ids;
+mod notification;
+mod ranges;
