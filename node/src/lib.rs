@@ -30,6 +30,7 @@ mod operator;
 mod preflight;
 mod public_address;
 mod reload;
+mod search_index;
 mod signals;
 mod systemd;
 mod telemetry;

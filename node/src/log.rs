@@ -12,6 +12,7 @@ use bytes::Bytes;
 use cluster_join::{JoinService, Local};
 use cluster_raft::{ClusterHandle, Event, Member, ProposeError, StateMachine, Unreadable};
 use futures_util::future::BoxFuture;
+use im_search::{Feed, Index};
 use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
@@ -34,12 +35,14 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 pub(crate) async fn start(
     config: &Config,
     addresses: &[IpAddr],
+    index: &Index,
 ) -> anyhow::Result<(ClusterHandle, LogClient, JoinService)> {
     let local = local(config, addresses);
+    let feed = (!config.chat.search_index_disabled).then(|| index.feed());
     let config = cluster_join::prepare(&local).await?;
     let replica = Replica::default();
     let dispatcher = Dispatcher::of(&replica);
-    let (cluster, mut events) = cluster_raft::start(config, Domains(replica)).await?;
+    let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;
     let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));
     tokio::spawn(async move {
         while let Some(round) = events.next_batch().await {
@@ -73,13 +76,20 @@ pub(crate) fn member(config: &Config) -> Member {
     config.cluster.member(config.links(), config.http())
 }
 
-struct Domains(Replica);
+struct Domains {
+    replica: Replica,
+    /// Tells the search index which messages were written.
+    feed: Option<Feed>,
+}
 
 impl StateMachine for Domains {
     type Outcome = Outcome;
 
     fn restore(&mut self, rows: &dyn View) -> Result<(), Unreadable> {
-        self.0.restore(rows).map_err(|error| Unreadable(error.to_string()))
+        if let Some(feed) = &mut self.feed {
+            feed.on_restored();
+        }
+        self.replica.restore(rows).map_err(|error| Unreadable(error.to_string()))
     }
 
     fn apply(
@@ -90,7 +100,18 @@ impl StateMachine for Domains {
         command: &[u8],
         batch: &mut Batch,
     ) -> Result<Outcome, Unreadable> {
-        self.0.apply(rows, at, level, command, batch).map_err(|error| Unreadable(error.to_string()))
+        let outcome = self.replica.apply(rows, at, level, command, batch);
+        let outcome = outcome.map_err(|error| Unreadable(error.to_string()))?;
+        if let Some(feed) = &mut self.feed {
+            feed.on_applied(at, batch);
+        }
+        Ok(outcome)
+    }
+
+    fn on_visible(&mut self, at: LogTime) {
+        if let Some(feed) = &mut self.feed {
+            feed.on_visible(at);
+        }
     }
 }
 

@@ -31,6 +31,7 @@ use crate::{
     library::MediaService,
     media::Media,
     reload::{Reloader, SharedSettings},
+    search_index::SearchIndexer,
     signals::StopSignals,
     systemd,
     telemetry::{self, Metrics},
@@ -49,7 +50,8 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let addresses = prepare_host(&config)?;
     let (mut signals, hangups) = (StopSignals::new()?, signal(SignalKind::hangup())?);
-    let starting = systemd::while_starting(crate::log::start(&config, &addresses));
+    let index = im_search::Index::default();
+    let starting = systemd::while_starting(crate::log::start(&config, &addresses, &index));
     let (cluster, log, join) = tokio::select! {
         started = Box::pin(starting) => started.context("starting the log")?,
         () = signals.next() => return Ok(()),
@@ -70,7 +72,8 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
-    let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log);
+    let indexer = SearchIndexer::start(&config, &log, &index)?;
+    let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log, index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
     let gateway = gateway.with_mesh(cluster.mesh()).with_slides(&store);
@@ -111,7 +114,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     media.stop_sessions.send_replace(true);
     drop(gateway);
     tokio::join!(library.stop_around(live.stop()), services.stop(), server.stop_when_empty(gauges));
-    tokio::join!(store.stop(), operators.stop());
+    tokio::join!(store.stop(), operators.stop(), indexer.stop());
     webhooks.drain(WEBHOOKS_WITHIN).await;
     media.control.abort();
     shut(&cluster, &shards, media.threads).await
@@ -272,13 +275,14 @@ fn start_chat(
     gateway: &Gateway,
     cluster: &ClusterHandle,
     log: &LogClient,
+    index: im_search::Index,
 ) -> Chat {
     let (mesh, cluster) = (cluster.mesh(), cluster.clone());
     let voters = move || {
         let nodes = cluster.status().nodes.into_iter();
         nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()
     };
-    let (requests, events) = im_server::log::connect(log, &mesh, voters);
+    let (requests, events) = im_server::log::connect(log, &mesh, index, voters);
     im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
     let chat = Chat::new(
         &gateway.state().api,

@@ -119,6 +119,10 @@ pub trait StateMachine: Send + 'static {
         command: &[u8],
         batch: &mut Batch,
     ) -> Result<Self::Outcome, Unreadable>;
+
+    /// Readers now see the restored rows, or those of a round of commands, up to the log time `at`.
+    /// No command of the round has been acknowledged by this node yet.
+    fn on_visible(&mut self, _at: LogTime) {}
 }
 
 /// A command that was applied.

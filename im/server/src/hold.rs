@@ -1,7 +1,7 @@
 //! A request's way to the node through its review. Each is a task of its own, so reviews overlap,
 //! and a socket that closes meanwhile loses no message.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use im_core::{
     node_api::RequestError, requests::output, resume_buffer::ResumeBuffer,
@@ -10,7 +10,10 @@ use im_core::{
 use platform_http::Error;
 use proto::{
     error::NodeError,
-    im::{Command, DeviceId, Profile, Reply, UserId},
+    im::{
+        Action, Actor, Command, ConversationId, DeviceId, Profile, Reject, Reply, Sequence, UserId,
+        command::ConversationAction,
+    },
 };
 use state_machine::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
@@ -86,6 +89,12 @@ impl Chat {
         command: Command,
         options: ReviewOptions,
     ) -> Result<Pending, Error> {
+        if let Action::DeliveredMany(cursors) = &command.action
+            && self.shared.log.level() < command.action.level()
+        {
+            return self.start_each_delivered(&command.actor, cursors).await;
+        }
+
         let kind = Kind::of(&command.action).filter(|_| !options.is_skipped);
         let is_reviewed = kind.is_some_and(|kind| self.reviewer_of(kind).is_some());
         if !is_reviewed && options.context.is_empty() && !self.order.is_busy_for(&command) {
@@ -99,6 +108,35 @@ impl Chat {
             // The caller may be gone.
             let _ = back.send(reply.map_err(request_error));
         }));
+        Ok(Pending::Change(reply))
+    }
+
+    /// `DeliveredMany` for a cluster whose level lacks it: one command for each conversation.
+    async fn start_each_delivered(
+        &self,
+        actor: &Actor,
+        cursors: &BTreeMap<ConversationId, Sequence>,
+    ) -> Result<Pending, Error> {
+        let mut started = Vec::with_capacity(cursors.len());
+        for (conversation, seq) in cursors {
+            let action = ConversationAction::Delivered { seq: *seq };
+            let action = Action::Conversation { conversation: conversation.clone(), action };
+            started.push(self.start_command(Command { actor: actor.clone(), action }).await?);
+        }
+
+        let chat = self.clone();
+        let all_done = async move {
+            for pending in started {
+                match chat.wait_for_reply(pending).await {
+                    Ok(_) | Err(Error::Rejected(Reject::ConversationNotFound)) => {}
+                    Err(error) => return Err(request_error(error)),
+                }
+            }
+            Ok(Reply::Done)
+        };
+        let (back, reply) = oneshot::channel();
+        // The caller may be gone.
+        tokio::spawn(async move { drop(back.send(all_done.await)) });
         Ok(Pending::Change(reply))
     }
 

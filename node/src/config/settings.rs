@@ -227,6 +227,9 @@ pub(crate) struct Chat {
     /// Whether strangers find a user by name who has not chosen otherwise. In development mode
     /// they always do.
     pub(crate) findable_by_default: bool,
+    /// Whether this node keeps no index of messages, and deletes the one that it has. Its searches
+    /// then find the same messages, but take more time and more pages.
+    pub(crate) search_index_disabled: bool,
     /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
     /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
     /// address or an IPv6 /64; set `behind_proxy` behind a proxy, or all users share one.

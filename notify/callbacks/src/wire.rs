@@ -40,6 +40,8 @@ impl Wire {
             edited_at: None,
             reactions: Default::default(),
             pinned: false,
+            thread: None,
+            own_reactions: Vec::new(),
         })
     }
 }

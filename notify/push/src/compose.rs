@@ -9,7 +9,7 @@ use platform_auth::secret::Secret;
 use proto::{
     im::{
         Answer, Body, Content, ConversationId, Query, QueryKind, Sequence, UserId,
-        message::RemovalReason,
+        message::RemovalReason, query::ConversationView,
     },
     store::View,
     time::LogTime,
@@ -225,7 +225,19 @@ impl Composer<'_> {
     fn unread_in(&self, conversation: &ConversationId, seq: Sequence) -> Option<u32> {
         let kind = QueryKind::Conversation(self.id.user.clone(), conversation.clone());
         let Some(Answer::Conversation(view)) = self.query(kind) else { return None };
-        (view.member.read < seq).then(|| u32::try_from(view.unread.max(1)).unwrap_or(u32::MAX))
+        let read = self.read_cursor(&view, seq)?;
+        (read < seq).then(|| u32::try_from(view.unread.max(1)).unwrap_or(u32::MAX))
+    }
+
+    /// The cursor by which a message is read: that of its thread, or else the conversation's.
+    fn read_cursor(&self, view: &ConversationView, seq: Sequence) -> Option<Sequence> {
+        let chat = ChatRows(self.rows);
+        let message = chat.message(&view.conversation, seq);
+        let Some(root) = message.and_then(|message| message.options.thread) else {
+            return Some(view.member.read);
+        };
+        let cursors = chat.thread_cursors(&self.id.user, &view.conversation);
+        cursors.into_iter().find(|(of, _)| *of == root).map(|(_, cursor)| cursor.read)
     }
 
     fn query(&self, kind: QueryKind) -> Option<Answer> {

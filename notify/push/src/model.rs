@@ -133,6 +133,8 @@ pub(crate) struct ReadState {
     /// Messages up to here are read, trimmed or hidden with the conversation. `None` if the user
     /// is not in it.
     pub(crate) done_up_to: Option<Sequence>,
+    /// The newest reply of each thread that the user has read to its end.
+    pub(crate) read_replies: Vec<Sequence>,
     pub(crate) unread: u64,
 }
 

@@ -90,6 +90,10 @@ fn filter(level: &str) -> anyhow::Result<EnvFilter> {
         filter = filter.add_directive("openraft::raft::raft_inner=off".parse()?);
         filter = filter.add_directive("openraft::raft::stream_append=off".parse()?);
     }
+    // The search library reports each commit. The indexer logs a failure itself.
+    if !level.contains("tantivy") {
+        filter = filter.add_directive("tantivy=off".parse()?);
+    }
     // Below `info` the ICE library prints the passwords of connections.
     Ok(filter.add_directive("is::agent=info".parse()?))
 }

@@ -188,6 +188,15 @@ metrics! {
         Counter stoa_im_frames_malformed_total() "Unreadable chat frames."
         Counter stoa_im_requests_refused_total() "Requests beyond the node's queue."
         Counter stoa_im_reads_refused_total() "Queries beyond 1024 at once."
+        Counter stoa_im_searches_total(method) "Searches of messages: by index or by scan."
+        Counter stoa_im_searches_refused_total() "Searches beyond 64 at once."
+        Gauge stoa_im_search_index_complete() "1 while searches use the index, 0 while they scan."
+        Gauge stoa_im_search_index_messages() "Messages in the files of the search index."
+        Gauge stoa_im_search_index_bytes() "Size of those files."
+        Counter stoa_im_search_index_overflows_total()
+            "Times that messages came faster than they were indexed. The index catches up."
+        Counter stoa_im_search_index_failures_total()
+            "Times that the index was deleted for damage, its format or a full disk."
         Counter stoa_im_reports_refused_total() "Reports of messages beyond a limit of the queue."
         Counter stoa_im_hashes_refused_total() "Passwords beyond the hashing queue."
         Counter stoa_im_typing_not_kept_total() "Typing indicators over the limit."

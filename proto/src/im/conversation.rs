@@ -108,6 +108,10 @@ pub enum Entity {
     Hidden(ConversationId, Sequence),
     /// The user's request to join a group.
     JoinRequest(GroupId),
+    /// The user's cursor in the thread of this root, and whether the user follows it.
+    Thread(ConversationId, Sequence),
+    /// Its scheduled messages.
+    Scheduled,
 }
 
 /// Where a user's change log stands.

@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     account::AccountState,
+    command::Send,
     conversation::Entity,
-    id::{ConversationId, DeviceId, GroupId, Sequence, SessionId, UserId, UserSeq},
+    id::{ClientKey, ConversationId, DeviceId, GroupId, Sequence, SessionId, UserId, UserSeq},
     live_chat::{LiveChatId, LiveChatLease},
     message::Message,
     reject::Reject,
@@ -280,5 +281,26 @@ pub enum Event {
         epoch: u64,
         /// It was closed explicitly; otherwise it was empty, or its lease expired.
         closed: bool,
+    },
+    /// A user's profile changed.
+    ProfileChanged {
+        /// The user.
+        user: UserId,
+        /// The profile's new version.
+        version: u64,
+    },
+    /// A message was scheduled, or replaced the one with its key.
+    Scheduled {
+        /// Its sender.
+        user: UserId,
+        /// The message.
+        send: Box<Send>,
+    },
+    /// A scheduled message was removed. If it was sent, its `Message` precedes this.
+    Unscheduled {
+        /// Its sender.
+        user: UserId,
+        /// Its key.
+        key: ClientKey,
     },
 }

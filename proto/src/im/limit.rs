@@ -37,6 +37,15 @@ pub const SEARCH_BYTES_MAX: usize = 128;
 /// How long a client key is remembered at least. Keys live in buckets of this length, and two are
 /// kept.
 pub const KEYS_KEPT: Duration = Duration::from_hours(24 * 7);
+/// Most threads in which an account has a cursor; the one that it touched longest ago is forgotten
+/// for a new one.
+pub const THREAD_CURSORS_MAX: u32 = 1_000;
+/// Most scheduled messages of an account, including those that were refused.
+pub const SCHEDULED_MAX: usize = 100;
+/// How far ahead a message may be scheduled.
+pub const SCHEDULE_AHEAD_MAX: Duration = Duration::from_hours(24 * 366);
+/// How long a scheduled message that was refused stays listed, from its time on.
+pub const SCHEDULE_FAILURE_KEPT: Duration = Duration::from_hours(24 * 30);
 
 /// Most friends of an account.
 pub const FRIENDS_MAX: u32 = 3_000;

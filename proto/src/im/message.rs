@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 use super::{
     group::Role,
     id::{ClientKey, Sequence, UserId},
+    options_encoding::StoredOptions,
+    thread::ThreadSummary,
 };
 use crate::time::LogTime;
 
@@ -43,6 +45,12 @@ pub struct Message {
     pub reactions: BTreeMap<String, u32>,
     /// Whether it is pinned.
     pub pinned: bool,
+    /// The thread that it is the root of. Not stored here: queries and events add it.
+    #[serde(skip)]
+    pub thread: Option<ThreadSummary>,
+    /// Those of `reactions` that the viewer gave. Not stored here: queries add them.
+    #[serde(skip)]
+    pub own_reactions: Vec<String>,
 }
 
 /// What a message holds.
@@ -263,6 +271,7 @@ pub struct Mentions {
 
 /// How a message travels.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredOptions", into = "StoredOptions")]
 pub struct MessageOptions {
     /// It does not count as unread.
     pub no_unread: bool,
@@ -278,6 +287,8 @@ pub struct MessageOptions {
     pub priority: Priority,
     /// The message it answers.
     pub reply_to: Option<Sequence>,
+    /// The root of the thread that it is a reply in.
+    pub thread: Option<Sequence>,
     /// The application's words beside the content.
     pub data: String,
 }
@@ -292,10 +303,10 @@ pub struct Edit {
 }
 
 impl Message {
-    /// Whether it can count as unread: true for user messages that do not opt out, provided the
-    /// conversation counts unread messages.
+    /// Whether it can count as unread in its conversation: true for user messages outside threads
+    /// that do not opt out, provided the conversation counts unread messages.
     #[must_use]
     pub const fn may_count(&self) -> bool {
-        self.sender.is_some() && !self.options.no_unread
+        self.sender.is_some() && !self.options.no_unread && self.options.thread.is_none()
     }
 }

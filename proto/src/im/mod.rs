@@ -1,6 +1,6 @@
 //! Chat types: ids ([`id`]), entities ([`account`], [`relation`], [`group`], [`message`],
-//! [`conversation`]), commands ([`command`]), replies and events ([`event`]), queries ([`query`]),
-//! refusals ([`reject`]) and limits ([`limit`]).
+//! [`conversation`], [`thread`]), commands ([`command`]), replies and events ([`event`]), queries
+//! ([`query`]), refusals ([`reject`]) and limits ([`limit`]).
 //!
 //! Text ids are validated on construction and decoding, so every value is valid. Commands carry all
 //! random and hashed values; the log supplies the time.
@@ -14,9 +14,11 @@ pub mod id;
 pub mod limit;
 pub mod live_chat;
 pub mod message;
+mod options_encoding;
 pub mod query;
 pub mod reject;
 pub mod relation;
+pub mod thread;
 
 pub use account::{Account, AccountState, Credential, Device, Platform, Profile, Settings};
 pub use command::{Action, Actor, Command};

@@ -11,12 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     account::{Account, AccountCounts, AccountState, Credential, DeviceInfo, Profile, Settings},
+    command::ScheduledMessage,
     conversation::{Entity, Head, UserConversation},
     group::{Attribute, Ban, Group, JoinRequest, Member, Pin},
     id::{ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
     live_chat::{LiveChatId, LiveChatLease},
     message::{Edit, Message},
     relation::{Block, Follow, Friend, FriendGroups, FriendRequest, Relation},
+    thread::{ThreadListCursor, ThreadView},
 };
 use crate::{store::Direction, time::LogTime};
 
@@ -168,6 +170,25 @@ pub enum QueryKind {
     LiveChat(LiveChatId),
     /// Messages of own conversations by words.
     Search(Box<Search>),
+    /// The replies in a thread, as `History` pages them.
+    Replies {
+        /// Of which conversation.
+        conversation: ConversationId,
+        /// The thread's root.
+        root: Sequence,
+        /// From here on, inclusive. Going down, 0 means the last.
+        from: Sequence,
+        /// Up or down.
+        direction: Direction,
+        /// At most so many, at most `PAGE_MAX`.
+        limit: usize,
+    },
+    /// Threads with replies: all of an own conversation, or else those that an own account follows.
+    Threads(UserId, Option<ConversationId>, PageOf<ThreadListCursor>),
+    /// The thread of a message in an own conversation.
+    Thread(UserId, ConversationId, Sequence),
+    /// Own scheduled messages, the earliest first.
+    Scheduled(UserId),
 }
 
 /// What to search for.
@@ -187,9 +208,12 @@ pub struct Search {
     pub limit: usize,
 }
 
-/// How far a search has come: conversations by id, messages of each from the last down.
+/// How far a search has come. Results descend by time, then conversation, then sequence number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchCursor {
+    /// At this time. `None` within one conversation, and in the cursors of earlier releases, which
+    /// go on in their order: conversations by id, messages of each from the last down.
+    pub at: Option<LogTime>,
     /// In this conversation.
     pub conversation: ConversationId,
     /// Before this message.
@@ -230,6 +254,10 @@ pub struct SyncFrom {
     pub heads: HeadCursor,
     /// At most so many changes and so many heads, at most `PAGE_MAX` each.
     pub limit: usize,
+    /// Skips the past: the answer is a reset with the present position.
+    pub from_now: bool,
+    /// Also reports the cursors and profiles of friends and private peers, by the cursor `heads`.
+    pub peers: bool,
 }
 
 /// How far a device knows the heads of its user's conversations.
@@ -253,6 +281,8 @@ pub struct SyncAnswer {
     /// Conversations whose head moved: messages came, or were changed, or the group was. Some may
     /// be known already.
     pub heads: Vec<ConversationView>,
+    /// With `peers`: the profiles that changed.
+    pub profiles: Vec<ProfileView>,
     /// How far the device knows the heads with this answer.
     pub next_heads: HeadCursor,
     /// There is more of either.
@@ -286,6 +316,8 @@ pub enum Value {
     Conversation(Box<ConversationView>),
     /// A request to join.
     JoinRequest(Box<JoinRequest>),
+    /// A thread.
+    Thread(Box<ThreadView>),
 }
 
 /// A conversation as one user sees it.
@@ -307,6 +339,18 @@ pub struct ConversationView {
     pub listed: bool,
     /// Its last message, if the user sees one.
     pub last: Option<Box<Message>>,
+    /// The name of the group or of the peer.
+    pub title: String,
+    /// The avatar of the group or of the peer.
+    pub avatar: String,
+    /// Whether an unread message mentions the user.
+    pub mentioned: bool,
+    /// The first message that the user can see.
+    pub first_visible: Sequence,
+    /// The time by which the list is ordered.
+    pub active_at: LogTime,
+    /// Unread replies in the threads that the user follows.
+    pub thread_unread: u64,
 }
 
 /// A profile as another user may see it, with what the viewer needs beside it.
@@ -355,6 +399,17 @@ pub struct HistoryPage {
     pub revision: u64,
     /// Where to go on; `None`: this was the end.
     pub next: Option<Sequence>,
+}
+
+/// Messages that were changed, in order of change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RevisionPage {
+    /// Those that the viewer may see.
+    pub messages: Vec<Message>,
+    /// The revision to ask after next.
+    pub revision: u64,
+    /// There are later ones.
+    pub more: bool,
 }
 
 /// Who has read and received a message.
@@ -444,10 +499,10 @@ pub enum Answer {
     Unread(UnreadTotal),
     /// To `Sync`.
     Sync(Box<SyncAnswer>),
-    /// To `History`.
+    /// To `History` and `Replies`.
     History(HistoryPage),
-    /// To `Revisions`: messages by revision, and whether there are more.
-    Revisions(Page<u64, Message>),
+    /// To `Revisions`.
+    Revisions(RevisionPage),
     /// To `Message`.
     Message(Box<Message>),
     /// To `Edits`.
@@ -484,4 +539,10 @@ pub enum Answer {
     LiveChat(Option<LiveChatLease>),
     /// To `Search`.
     Found(Box<SearchResults>),
+    /// To `Threads`.
+    Threads(Page<ThreadListCursor, ThreadView>),
+    /// To `Thread`.
+    Thread(Box<ThreadView>),
+    /// To `Scheduled`.
+    Scheduled(Vec<ScheduledMessage>),
 }

@@ -126,6 +126,8 @@ pub enum LimitKind {
     LiveRooms,
     /// Users who are restricted in a live chat.
     LiveRestrained,
+    /// Scheduled messages of an account.
+    Scheduled,
 }
 
 impl LimitKind {
@@ -151,11 +153,13 @@ impl LimitKind {
             Self::Mentions => "mentions",
             Self::LiveRooms => "live chats",
             Self::LiveRestrained => "muted or banned users",
+            Self::Scheduled => "scheduled messages",
         }
     }
 }
 
-/// A refusal, with what explains it.
+/// A refusal, with what explains it. Scheduled messages store theirs, so variants are append-only,
+/// here and in the types of its fields.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum Reject {
     /// There is no such account, or no longer.
@@ -313,6 +317,17 @@ pub enum Reject {
     /// An imported message is older than the last one of its conversation.
     #[error("the conversation has a later message")]
     OutOfOrder,
+    /// A reply was named as the root of a thread.
+    #[error("thread: message {seq} is a reply; name the root of its thread, {root}")]
+    NestedThread {
+        /// The reply.
+        seq: Sequence,
+        /// The root of its thread.
+        root: Sequence,
+    },
+    /// A message was scheduled too far ahead.
+    #[error("at: a message can be scheduled at most a year ahead")]
+    TooFarAhead,
 }
 
 impl From<Reject> for NodeError {
@@ -359,6 +374,7 @@ impl Reject {
             Self::Length { .. } => ErrorCode::FieldLength,
             Self::TooMany { .. } => ErrorCode::TooMany,
             Self::OutOfOrder => ErrorCode::OutOfOrder,
+            Self::NestedThread { .. } | Self::TooFarAhead => ErrorCode::MalformedRequest,
         }
     }
 }

@@ -155,6 +155,7 @@ fn delete(tx: &mut Tx<'_>, user: &UserId) -> Result<Reply, Reject> {
     tx.put(key::account(user), &account);
     tx.remove(key::credential(user));
     tx.remove(key::profile(user));
+    profile::record_change(tx, user);
     expiry::schedule(tx, tx.at, &ExpiryTask::ForgetAccount(user.clone()));
     Ok(Reply::Done)
 }

@@ -40,6 +40,12 @@ impl VerifiedActor {
         Ok(Self { user: Some(user.clone()), backend: true })
     }
 
+    /// Who scheduled a message, if the account is still active. The login may have ended.
+    pub(crate) fn scheduler(tx: &Tx<'_>, user: &UserId, backend: bool) -> Result<Self, Reject> {
+        active(tx, user)?;
+        Ok(Self { user: Some(user.clone()), backend })
+    }
+
     /// The user who acts.
     pub(crate) fn user(&self) -> Result<&UserId, Reject> {
         self.user.as_ref().ok_or(Reject::ActorMissing)

@@ -1,17 +1,30 @@
 //! Per-user conversation state: cursors, settings and cleared history.
 
-use alloc::{collections::BTreeSet, string::String};
-
-use proto::im::{
-    ConversationId, Entity, Event, Head, Member, Message, Reject, Reply, Sequence,
-    UserConversation, UserId,
-    command::{ConversationAction, SettingsChange},
-    conversation::ConversationSettings,
-    limit::{DRAFT_BYTES_MAX, FOLDERS_MAX, LABEL_BYTES_MAX, PAGE_MAX, PINNED_CONVERSATIONS_MAX},
-    reject::{LimitKind, Part},
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    string::String,
 };
 
-use crate::{actor::VerifiedActor, check, key, tx::Tx};
+use proto::{
+    im::{
+        ConversationId, Entity, Event, Head, Member, Message, Reject, Reply, Sequence,
+        UserConversation, UserId,
+        command::{ConversationAction, SettingsChange},
+        conversation::ConversationSettings,
+        limit::{
+            DRAFT_BYTES_MAX, FOLDERS_MAX, LABEL_BYTES_MAX, PAGE_MAX, PINNED_CONVERSATIONS_MAX,
+        },
+        reject::{LimitKind, Part},
+    },
+    level::Level,
+};
+
+use crate::{
+    actor::VerifiedActor,
+    check, key,
+    thread::{OpenThread, cursor},
+    tx::Tx,
+};
 
 /// A conversation with one participant's part in it.
 struct Participation<'a> {
@@ -22,6 +35,20 @@ struct Participation<'a> {
     own: UserConversation,
 }
 
+impl<'a> Participation<'a> {
+    /// `None` if the user is not in the conversation.
+    fn read(tx: &Tx<'_>, user: &'a UserId, conversation: &'a ConversationId) -> Option<Self> {
+        let head = tx.read(&key::head(conversation))?;
+        let member = tx.read(&key::member(conversation, user))?;
+        let own = tx.read(&key::own(user, conversation))?;
+        Some(Self { user, conversation, head, member, own })
+    }
+
+    fn thread(&self, tx: &Tx<'_>, root: Sequence) -> Result<OpenThread<'a>, Reject> {
+        OpenThread::new(tx, self.conversation, root, self.member.visible_from)
+    }
+}
+
 /// Does what a user asks about a conversation of its.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
@@ -30,15 +57,7 @@ pub(crate) fn act(
     action: &ConversationAction,
 ) -> Result<Reply, Reject> {
     let user = asker.user()?;
-    let found = (
-        tx.read(&key::head(conversation)),
-        tx.read(&key::member(conversation, user)),
-        tx.read(&key::own(user, conversation)),
-    );
-    let (Some(head), Some(member), Some(own)) = found else {
-        return Err(Reject::ConversationNotFound);
-    };
-    let part = Participation { user, conversation, head, member, own };
+    let part = Participation::read(tx, user, conversation).ok_or(Reject::ConversationNotFound)?;
     match action {
         ConversationAction::Read { seq } => read(tx, part, *seq),
         ConversationAction::Delivered { seq } => delivered(tx, part, *seq),
@@ -46,7 +65,36 @@ pub(crate) fn act(
         ConversationAction::Clear => Ok(clear(tx, part)),
         ConversationAction::Hide { clear } => Ok(hide(tx, part, *clear)),
         ConversationAction::HideMessages { seqs } => hide_messages(tx, &part, seqs),
+        ConversationAction::ReadThread { seq, .. } if *seq > part.head.head => {
+            Err(Reject::MessageNotFound { seq: *seq })
+        }
+        ConversationAction::ReadThread { root, seq } => {
+            let thread = part.thread(tx, *root)?;
+            cursor::update(tx, &thread, user, |cursor| cursor.read = cursor.read.max(*seq));
+            Ok(Reply::Done)
+        }
+        ConversationAction::FollowThread { root, on } => {
+            let thread = part.thread(tx, *root)?;
+            cursor::update(tx, &thread, user, |cursor| cursor.following = *on);
+            Ok(Reply::Done)
+        }
     }
+}
+
+/// Moves the user's delivery cursors, skipping conversations that the user is not in.
+pub(crate) fn delivered_many(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    cursors: &BTreeMap<ConversationId, Sequence>,
+) -> Result<Reply, Reject> {
+    let user = asker.user()?;
+    check::within(Part::List, cursors.len(), PAGE_MAX)?;
+    for (conversation, seq) in cursors {
+        if let Some(part) = Participation::read(tx, user, conversation) {
+            delivered(tx, part, *seq)?;
+        }
+    }
+    Ok(Reply::Done)
 }
 
 fn read(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
@@ -89,6 +137,15 @@ fn keep_cursors(tx: &mut Tx<'_>, part: &Participation<'_>) {
         read: part.member.read,
         delivered: part.member.delivered,
     });
+
+    let peer = part.conversation.pair().and_then(|pair| pair.other(part.user));
+    if let Some(peer) = peer
+        && tx.level >= Level::STORE
+        && tx.has(&key::own(peer, part.conversation))
+    {
+        let now = tx.at;
+        tx.put(key::peer_moved(peer, part.conversation), &now);
+    }
 }
 
 fn delivered(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<Reply, Reject> {
@@ -144,6 +201,9 @@ pub(crate) fn count_pinned(tx: &mut Tx<'_>, user: &UserId, before: bool, after: 
 }
 
 fn keep(tx: &mut Tx<'_>, part: &Participation<'_>, own: &UserConversation) {
+    if own.cleared > part.own.cleared {
+        cursor::schedule_cleanup(tx, part.user, part.conversation);
+    }
     tx.put(key::own(part.user, part.conversation), own);
     tx.changed(part.user, Entity::Conversation(part.conversation.clone()));
 }

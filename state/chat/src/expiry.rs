@@ -1,7 +1,7 @@
 //! Expiry schedule. Potentially long work is a task here, which `housekeeping` runs when it is due.
 
 use proto::{
-    im::{ConversationId, GroupId, Head, LiveChatId, Message, Sequence, UserId},
+    im::{ClientKey, ConversationId, GroupId, Head, LiveChatId, Message, Sequence, UserId},
     store::{Direction, ScanControl, View},
     time::LogTime,
 };
@@ -34,6 +34,12 @@ pub(crate) enum ExpiryTask {
     Retention { after: Option<ConversationId> },
     /// A live chat lease expires, unless it was renewed.
     LiveLease(LiveChatId),
+    /// The cursors in a thread that retention has ended.
+    ForgetThread { conversation: ConversationId, root: Sequence },
+    /// A user's cursors in the threads of a conversation that the user has left or cleared.
+    ThreadCursors { user: UserId, conversation: ConversationId },
+    /// A scheduled message is sent, or its refusal is no longer listed.
+    Scheduled { user: UserId, key: ClientKey },
 }
 
 /// Schedules a task.

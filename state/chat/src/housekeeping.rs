@@ -17,7 +17,7 @@ use crate::{
     expiry::{ExpiryTask, reschedule_trim, schedule, unschedule},
     group, idempotency,
     key::{self, Key, Rest, table},
-    live_chat_lease, message_edit, relation,
+    live_chat_lease, message_edit, relation, scheduled, thread,
     tx::{self, Tx},
 };
 
@@ -80,6 +80,16 @@ fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
         ExpiryTask::LiveLease(room) => {
             live_chat_lease::expire(tx, room);
             (3, true)
+        }
+        ExpiryTask::ForgetThread { conversation, root } => {
+            thread::cursor::forget_thread(tx, conversation, *root, budget)
+        }
+        ExpiryTask::ThreadCursors { user, conversation } => {
+            thread::cursor::forget_unseen(tx, user, conversation, budget)
+        }
+        ExpiryTask::Scheduled { user, key } => {
+            scheduled::on_due(tx, user, *key);
+            (scheduled::ROWS_EACH, true)
         }
     }
 }
@@ -180,6 +190,12 @@ fn remove_message(
     if matches!(message.body, Body::Gone { .. }) {
         tx.remove(key::gone(conversation, message.seq));
     }
+    let sent_later =
+        message.sender.as_ref().map(|sender| key::sent_later(conversation, sender, message.seq));
+    if let Some(row) = sent_later.filter(|row| tx.has(row)) {
+        tx.remove(row);
+    }
+    thread::on_trimmed(tx, conversation, message);
     tx.remove(key::message(conversation, message.seq));
     head.first = message.seq.next();
     head.counted_before = message.counted;

@@ -167,6 +167,9 @@ fn message(
     }
     content::check(&old.content)?;
     content::check_options(&old.options)?;
+    if old.options.thread.is_some() {
+        return Err(Reject::ContentInvalid);
+    }
     let at = tx.past(old.at);
     if at < target.last_at {
         return Err(Reject::OutOfOrder);

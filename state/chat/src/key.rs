@@ -11,6 +11,7 @@ use proto::{
         GroupId, Head, LiveChatId, LiveChatLease, Member, Message, Pair, Profile, Sequence,
         Settings, UserConversation, UserId, UserSeq,
         account::AccountCounts,
+        command::ScheduledMessage,
         conversation::{ChangeHead, Entity},
         group::{Attribute, Ban, JoinRequest, Pin},
         id::{ClientKey, ConversationId},
@@ -21,7 +22,12 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{expiry::ExpiryTask, idempotency::CompletedRequest, live_chat_lease::LeaseCount};
+use crate::{
+    expiry::ExpiryTask,
+    idempotency::CompletedRequest,
+    live_chat_lease::LeaseCount,
+    thread::{Thread, cursor::ThreadCursor},
+};
 
 /// All attributes of a group: there are few.
 pub(crate) type Attributes = BTreeMap<String, Attribute>;
@@ -68,6 +74,18 @@ pub(crate) mod table {
     pub(crate) const SETTINGS: u8 = b'S';
     pub(crate) const LIVE: u8 = b'V';
     pub(crate) const LIVE_COUNTS: u8 = b'Y';
+    pub(crate) const THREAD: u8 = b'D';
+    pub(crate) const THREAD_ORDER: u8 = b'O';
+    pub(crate) const REPLY: u8 = b'R';
+    pub(crate) const REPLY_GONE: u8 = b'X';
+    pub(crate) const THREAD_CURSOR: u8 = b'C';
+    pub(crate) const THREAD_READER: u8 = b'F';
+    pub(crate) const THREAD_CURSOR_AGE: u8 = b'o';
+    pub(crate) const THREAD_CURSOR_COUNT: u8 = b'K';
+    pub(crate) const SCHEDULED: u8 = b'Z';
+    pub(crate) const SENT_LATER: u8 = b'y';
+    pub(crate) const PEER_MOVED: u8 = b'P';
+    pub(crate) const PROFILE_CHANGED: u8 = b'N';
 }
 
 /// The key of a row that holds a `T`.
@@ -327,6 +345,81 @@ pub(crate) fn mentions(conversation: &ConversationId, user: Option<&UserId>) -> 
     Key::of(table::MENTION).conversation(conversation).text(user.map_or("", UserId::as_str))
 }
 
+pub(crate) fn thread(conversation: &ConversationId, root: Sequence) -> Row<Thread> {
+    Key::of(table::THREAD).conversation(conversation).number(root.0).row()
+}
+
+/// The root of the thread whose newest reply this is.
+pub(crate) fn thread_order(conversation: &ConversationId, last: Sequence) -> Row<Sequence> {
+    Key::of(table::THREAD_ORDER).conversation(conversation).number(last.0).row()
+}
+
+/// The prefix of a thread's rows in a table.
+pub(crate) fn in_thread(table: u8, conversation: &ConversationId, root: Sequence) -> Key {
+    Key::of(table).conversation(conversation).number(root.0)
+}
+
+/// How many earlier replies of the thread count as unread.
+pub(crate) fn reply(conversation: &ConversationId, root: Sequence, seq: Sequence) -> Row<u64> {
+    in_thread(table::REPLY, conversation, root).number(seq.0).row()
+}
+
+/// A reply that was counted as unread and holds nothing any more.
+pub(crate) fn reply_gone(conversation: &ConversationId, root: Sequence, seq: Sequence) -> Row<()> {
+    in_thread(table::REPLY_GONE, conversation, root).number(seq.0).row()
+}
+
+pub(crate) fn thread_cursor(
+    user: &UserId,
+    conversation: &ConversationId,
+    root: Sequence,
+) -> Row<ThreadCursor> {
+    Key::of(table::THREAD_CURSOR).user(user).conversation(conversation).number(root.0).row()
+}
+
+/// The index of thread cursors by thread.
+pub(crate) fn thread_reader(
+    conversation: &ConversationId,
+    root: Sequence,
+    user: &UserId,
+) -> Row<()> {
+    in_thread(table::THREAD_READER, conversation, root).user(user).row()
+}
+
+/// The index of a user's thread cursors by when they were last written.
+pub(crate) fn thread_cursor_age(
+    user: &UserId,
+    at: LogTime,
+    conversation: &ConversationId,
+    root: Sequence,
+) -> Row<()> {
+    let of_user = Key::of(table::THREAD_CURSOR_AGE).user(user);
+    of_user.number(at.0).conversation(conversation).number(root.0).row()
+}
+
+pub(crate) fn thread_cursor_count(user: &UserId) -> Row<u32> {
+    Key::of(table::THREAD_CURSOR_COUNT).user(user).row()
+}
+
+pub(crate) fn scheduled(user: &UserId, key: ClientKey) -> Row<ScheduledMessage> {
+    Key::of(table::SCHEDULED).user(user).raw(&key.0).row()
+}
+
+/// A message that was scheduled. It moved no cursor, and must not count as unread for its sender.
+pub(crate) fn sent_later(conversation: &ConversationId, sender: &UserId, seq: Sequence) -> Row<()> {
+    Key::of(table::SENT_LATER).conversation(conversation).user(sender).number(seq.0).row()
+}
+
+/// When the peer of a user's private conversation last moved a cursor without sending.
+pub(crate) fn peer_moved(user: &UserId, conversation: &ConversationId) -> Row<LogTime> {
+    Key::of(table::PEER_MOVED).user(user).conversation(conversation).row()
+}
+
+/// When a profile was last changed or removed.
+pub(crate) fn profile_changed(user: &UserId) -> Row<LogTime> {
+    Key::of(table::PROFILE_CHANGED).user(user).row()
+}
+
 /// Work that is due at a time.
 pub(crate) fn expiry_task(due: LogTime, task: &ExpiryTask) -> Row<()> {
     Key::of(table::WHEEL).number(due.0).raw(&crate::tx::encode(task)).row()
@@ -367,6 +460,14 @@ impl<'a> Rest<'a> {
         let (number, rest) = self.0.split_first_chunk()?;
         self.0 = rest;
         Some(u64::from_be_bytes(*number))
+    }
+
+    pub(crate) fn sequence(&mut self) -> Option<Sequence> {
+        self.number().map(Sequence)
+    }
+
+    pub(crate) fn client_key(&mut self) -> Option<ClientKey> {
+        self.take(size_of::<ClientKey>())?.try_into().ok().map(ClientKey)
     }
 
     /// The next so many bytes.

@@ -57,15 +57,16 @@
 //!   membership.
 //! - Nothing is written per member when a message comes: unread is derived (`head.counted` less
 //!   what the reader's cursor has counted), devices find moved conversations by their heads.
-//!   Sending counts as reading.
+//!   Sending counts as reading, unless it was scheduled. A reply in a thread is counted and read in its thread alone.
 //! - A user's change log has one row for each thing that changed, and a floor under what was
 //!   forgotten.
 //!
 //! # Feature levels
 //! From [`Level::JOBS`] on, a mute outlasts its membership, a message that is withdrawn or expires
 //! stops counting as unread, and imports date memberships back, move read cursors and refuse ids
-//! that cannot be used again. From [`Level::STORE`] on, reactions that look the same are one. A
-//! raise rewrites no row, and queries do not depend on the level.
+//! that cannot be used again. From [`Level::STORE`] on, reactions that look the same are one, there
+//! are threads and scheduled messages, and the times are kept at which peers move cursors and
+//! change profiles. A raise rewrites no row, and queries do not depend on the level.
 //!
 //! # Rows
 //! Every key begins with `space::IM`, a table and its owner: an account or a conversation. `key`
@@ -75,7 +76,7 @@
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
 //! `group` and its modules; `message` sending; `import` history; `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings;
-//! `conversation` cursors and settings;
+//! `conversation` cursors and settings; `thread` replies and their cursors; `scheduled` later sends;
 //! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
 //! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
 //! `key`, `tx` rows; `invariant` consistency checks.
@@ -105,7 +106,9 @@ mod profile;
 mod query;
 mod reaction;
 mod relation;
+mod scheduled;
 mod session;
+mod thread;
 mod tx;
 
 use alloc::vec::Vec;
@@ -117,7 +120,7 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{actor::VerifiedActor, tx::Tx};
+use crate::{actor::VerifiedActor, message::Timing, tx::Tx};
 pub use crate::{
     invariant::{Rule, Violation, check_invariants},
     offline::ChatRows,
@@ -125,8 +128,15 @@ pub use crate::{
     query::{
         conversation::Unread,
         query,
-        search::{folded, without_marks},
+        search::{
+            MessagePlace, SearchMethod,
+            indexed::{CandidateQuery, SearchIndex},
+            matcher::{Matcher, folded, plain_text, without_marks},
+            search,
+            source::{ConversationExtent, MessageWrite},
+        },
     },
+    thread::cursor::ThreadCursor,
 };
 
 /// [`apply_at_level`] with the rules of [`Level::MAX`].
@@ -178,7 +188,7 @@ fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
         Action::Relation { peer, action } => relation::act(tx, &asker, peer, action),
         Action::FriendGroup(action) => relation::friend_group::act(tx, &asker, action),
         Action::Group { group, action } => group::act(tx, &asker, group, action),
-        Action::Send(send) => message::send(tx, &asker, send),
+        Action::Send(send) => message::send(tx, &asker, send, Timing::Now),
         Action::Message { conversation, seq, action } => {
             message_edit::act(tx, &asker, conversation, *seq, action)
         }
@@ -192,6 +202,12 @@ fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
         Action::ImportGroups { groups } => import::groups(tx, &asker, groups),
         Action::ImportMessages { conversation, messages } => {
             import::messages(tx, &asker, conversation, messages)
+        }
+        Action::DeliveredMany(cursors) => conversation::delivered_many(tx, &asker, cursors),
+        Action::Schedule { send, at } => scheduled::schedule(tx, &asker, send, *at),
+        Action::CancelScheduled(key) => {
+            scheduled::remove(tx, asker.user()?, *key);
+            Ok(Reply::Done)
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Message sending: permission checks and sequence assignment.
 
-use alloc::{boxed::Box, collections::BTreeMap};
+use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
@@ -24,11 +24,26 @@ use crate::{
     expiry::{self, ExpiryTask},
     idempotency::{self, CompletedRequest},
     key,
+    thread::OpenThread,
     tx::{self, Tx},
 };
 
+/// When a message is sent, seen from its sender.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Timing {
+    /// The sender is there, so sending counts as reading.
+    Now,
+    /// The sender has not seen what came meanwhile.
+    Scheduled,
+}
+
 /// Appends a user's message to the conversation.
-pub(crate) fn send(tx: &mut Tx<'_>, asker: &VerifiedActor, send: &Send) -> Result<Reply, Reject> {
+pub(crate) fn send(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    send: &Send,
+    timing: Timing,
+) -> Result<Reply, Reject> {
     let user = asker.user()?;
     let conversation = &send.conversation;
     match idempotency::find(tx, conversation, user, send.key) {
@@ -50,22 +65,34 @@ pub(crate) fn send(tx: &mut Tx<'_>, asker: &VerifiedActor, send: &Send) -> Resul
             return Err(Reject::MessageNotFound { seq: answered });
         }
     }
+    let first = member.as_ref().map_or(Sequence(0), |member| member.visible_from);
+    let thread = send.options.thread.map(|root| OpenThread::new(tx, conversation, root, first));
+    let thread = thread.transpose()?;
+    thread.as_ref().map_or(Ok(()), OpenThread::check_takes_replies)?;
+
     let seq = head.head.next();
-    index_mentions(tx, conversation, seq, &send.options);
     let letter = MessageEnvelope {
         sender: Some(user.clone()),
         key: send.key,
         options: send.options.clone(),
     };
     append(tx, conversation, &mut head, letter, send.content.clone());
-    tx.put(key::head(conversation), &head);
-    if let Some(member) = &mut member {
-        // Sending counts as reading.
-        member.read = seq;
-        member.read_counted = head.counted;
-        member.delivered = seq;
-        tx.put(key::member(conversation, user), member);
+    if timing == Timing::Scheduled {
+        tx.put(key::sent_later(conversation, user, seq), &());
     }
+    if let Some(thread) = thread {
+        thread.add_reply(tx, &mut head, user, &send.options, timing);
+    } else {
+        index_mentions(tx, conversation, seq, &send.options);
+        if let Some(member) = member.as_mut().filter(|_| timing == Timing::Now) {
+            member.read = seq;
+            member.read_counted = head.counted;
+            member.delivered = seq;
+            tx.put(key::member(conversation, user), member);
+        }
+    }
+    tx.put(key::head(conversation), &head);
+
     let at = tx.at;
     idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
     Ok(Reply::Sent { seq, at, duplicate: false })
@@ -289,6 +316,8 @@ fn place(
         edited_at: None,
         reactions: BTreeMap::new(),
         pinned: false,
+        thread: None,
+        own_reactions: Vec::new(),
     };
     if head.counts && message.may_count() {
         message.counted += 1;

@@ -24,6 +24,7 @@ use crate::{
     key::{self, table},
     message,
     reaction::stored_spellings,
+    thread,
     tx::{self, Tx},
 };
 
@@ -138,8 +139,13 @@ pub(crate) fn revise(
     message.revision = head.revision;
     tx.put(key::revision(conversation, head.revision), &message.seq);
     tx.put(key::message(conversation, message.seq), &message);
-    let (conversation, message) = (conversation.clone(), Box::new(message));
-    tx.emit(Event::MessageChanged { conversation, message });
+
+    message.thread =
+        tx.read(&key::thread(conversation, message.seq)).and_then(|thread| thread.summary);
+    tx.emit(Event::MessageChanged {
+        conversation: conversation.clone(),
+        message: Box::new(message),
+    });
 }
 
 fn withdraw(
@@ -183,6 +189,7 @@ pub(crate) fn empty(
     if tx.level >= Level::JOBS && head.counts && message.may_count() {
         tx.put(key::gone(conversation, message.seq), &());
     }
+    thread::on_emptied(tx, conversation, head, message);
     for number in 0..message.edits {
         tx.remove(key::edit(conversation, message.seq, number));
     }

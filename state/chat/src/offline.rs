@@ -14,9 +14,9 @@ use proto::{
 use serde::de::DeserializeOwned;
 
 use crate::{
-    Unread,
+    ThreadCursor, Unread,
     key::{self, Key, Rest, table},
-    query, tx,
+    query, thread, tx,
 };
 
 /// Chat's rows. Its methods panic when a row is damaged.
@@ -117,6 +117,32 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn message(self, conversation: &ConversationId, seq: Sequence) -> Option<Message> {
         tx::read(self.0, &key::message(conversation, seq))
+    }
+
+    /// Fills in a message's thread and the viewer's own reactions, as queries do.
+    pub fn add_details(
+        self,
+        viewer: Option<&UserId>,
+        conversation: &ConversationId,
+        message: &mut Message,
+    ) {
+        query::details::add(self.0, viewer, conversation, message);
+    }
+
+    /// A user's cursors in the threads of a conversation, by root.
+    #[must_use]
+    pub fn thread_cursors(
+        self,
+        user: &UserId,
+        conversation: &ConversationId,
+    ) -> Vec<(Sequence, ThreadCursor)> {
+        thread::cursor::in_conversation(self.0, user, conversation)
+    }
+
+    /// The newest reply in a thread.
+    #[must_use]
+    pub fn last_reply(self, conversation: &ConversationId, root: Sequence) -> Option<Sequence> {
+        Some(tx::read(self.0, &key::thread(conversation, root))?.summary?.last_seq)
     }
 
     /// A user's part in a conversation.

@@ -1,11 +1,14 @@
 //! User profiles and their visibility.
 
-use proto::im::{
-    Entity, Profile, Reject, Reply, UserId,
-    account::Visibility,
-    command::ProfileChange,
-    limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
-    reject::{LimitKind, Part},
+use proto::{
+    im::{
+        Entity, Event, Profile, Reject, Reply, UserId,
+        account::Visibility,
+        command::ProfileChange,
+        limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
+        reject::{LimitKind, Part},
+    },
+    level::Level,
 };
 
 use crate::{actor::existing, check, key, tx::Tx};
@@ -44,8 +47,18 @@ pub(crate) fn update(
         profile.version += 1;
         tx.put(key::profile(user), &profile);
         tx.changed(user, Entity::Profile);
+        tx.emit(Event::ProfileChanged { user: user.clone(), version: profile.version });
+        record_change(tx, user);
     }
     Ok(Reply::Done)
+}
+
+/// Records the time of a change, by which the syncs of friends and peers find it.
+pub(crate) fn record_change(tx: &mut Tx<'_>, user: &UserId) {
+    if tx.level >= Level::STORE {
+        let now = tx.at;
+        tx.put(key::profile_changed(user), &now);
+    }
 }
 
 /// How close the viewer of a profile is to its owner.

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Entity, Event, UserId,
+        Entity, Event, Reject, UserId,
         account::{Account, AccountCounts, Settings},
         conversation::ChangeHead,
         id::UserSeq,
@@ -76,6 +76,17 @@ pub(crate) fn rows<V: DeserializeOwned, K>(
     found
 }
 
+/// The keys with a prefix, at most `limit`: what follows the prefix is read by `parse`.
+pub(crate) fn keys<K>(
+    view: &(impl View + ?Sized),
+    prefix: &[u8],
+    limit: usize,
+    parse: impl Fn(&mut Rest<'_>) -> Option<K>,
+) -> Vec<K> {
+    // Postcard ignores the bytes that follow a value.
+    rows::<(), K>(view, prefix, limit, parse).into_iter().map(|(key, ())| key).collect()
+}
+
 /// One command at work.
 pub(crate) struct Tx<'a> {
     base: &'a dyn View,
@@ -118,6 +129,21 @@ impl<'a> Tx<'a> {
     /// Ends: what was written and what happened.
     pub(crate) fn finish(self) -> (Batch, Vec<Event>) {
         (self.own, self.events)
+    }
+
+    /// Runs a step of the command whose refusal undoes only that step.
+    pub(crate) fn attempt<T>(
+        &mut self,
+        step: impl FnOnce(&mut Tx<'_>) -> Result<T, Reject>,
+    ) -> Result<T, Reject> {
+        let nothing = Batch::new();
+        let mut inner = Tx::new(&*self, &nothing, self.at, self.level);
+        let done = step(&mut inner)?;
+
+        let (written, events) = inner.finish();
+        self.own.merge(written);
+        self.events.extend(events);
+        Ok(done)
     }
 
     /// An imported timestamp: capped at log time, and the current time if unknown.

@@ -48,8 +48,8 @@ impl Domain for Chat {
     type Reject = Reject;
     type Event = Event;
 
-    fn level(_: &Command) -> Level {
-        Level::BASE
+    fn level(command: &Command) -> Level {
+        command.action.level()
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, Reject> {
@@ -58,6 +58,12 @@ impl Domain for Chat {
             let change =
                 ChatChange { command: &command, reply: &output.reply, events: &output.events };
             DOMAINS.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
+        }
+        // Many messages are scheduled for the same full hour, and one `Expire` sends only some.
+        let is_scheduling =
+            |event: &Event| matches!(event, Event::Scheduled { .. } | Event::Unscheduled { .. });
+        if output.events.iter().any(is_scheduling) {
+            tx.wake_leader();
         }
         tx.emit::<Self>(output.events);
         Ok(output.reply)

@@ -194,6 +194,7 @@ impl<M: StateMachine> Applier<M> {
         let restored = around.store.read(|view| catch_panic(|| machine.restore(view)))?;
         let restored = restored.unwrap_or_else(|message| Err(Unreadable(message)));
         restored.map_err(|Unreadable(reason)| around.level.stop(Incompatible::Rows(reason)))?;
+        machine.on_visible(LogTime(position.get().at));
         around.level.publish(level);
         around.clock.on_applied(position.get().at);
         let index = position.get().last.map(|last| last.index);
@@ -257,6 +258,7 @@ impl<M: StateMachine> Applier<M> {
             draft.take(position);
             Ok(events)
         })?;
+        machine.on_visible(LogTime(header.at));
         let index = header.last.map(|last| last.index);
         let leader = header.last.map(|last| *last.committed_leader_id());
         around.clock.on_applied(header.at);

@@ -220,6 +220,8 @@ pub(crate) fn message(seq: u64) -> Message {
         edited_at: None,
         reactions: BTreeMap::new(),
         pinned: false,
+        thread: None,
+        own_reactions: Vec::new(),
     }
 }
 

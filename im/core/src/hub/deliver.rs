@@ -73,6 +73,9 @@ impl Hub {
                     pb::Trimmed { conversation: conversation.to_string(), first: first.0 };
                 self.fan_out(conversation, Body::Trimmed(trimmed), &Item::Receipt);
             }
+            Event::ProfileChanged { user, version } => self.on_profile_changed(user, *version),
+            // Their user gets a `Changed` too.
+            Event::Scheduled { .. } | Event::Unscheduled { .. } => {}
             // Live chats are not the hub's.
             Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
         }
@@ -149,6 +152,18 @@ impl Hub {
             links.add_to_message(&mut message);
         }
         message
+    }
+
+    /// As with presence, those whom the user has blocked are not told.
+    fn on_profile_changed(&self, name: &UserId, version: u64) {
+        let Some(watchers) = self.watchers.get(name) else { return };
+        let changed = pb::ProfileChanged { user: name.to_string(), version };
+        let mut frame = Encoded::new(Body::ProfileChanged(changed));
+
+        let watchers = watchers.iter().filter_map(|watcher| self.users.get(watcher));
+        for watcher in watchers.filter(|watcher| !watcher.blockers.contains(name)) {
+            self.enqueue(watcher, &mut frame, Item::Receipt);
+        }
     }
 
     fn on_account(&self, name: &UserId, state: AccountState, epoch: u32) {

@@ -138,6 +138,8 @@ fn message(seq: u64) -> Box<Message> {
         edited_at: None,
         reactions: std::collections::BTreeMap::new(),
         pinned: false,
+        thread: None,
+        own_reactions: Vec::new(),
     })
 }
 

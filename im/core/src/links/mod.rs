@@ -98,19 +98,18 @@ impl Links {
                 let contents = edits.edits.iter_mut().flat_map(|edit| &mut edit.content);
                 contents.for_each(|content| self.add_to_content(content));
             }
-            Body::Conversation(conversation) => conversation.last.iter_mut().for_each(add),
+            Body::Conversation(conversation) => self.add_to_conversation(conversation),
             Body::Conversations(page) => {
-                page.conversations.iter_mut().flat_map(|one| &mut one.last).for_each(add);
+                page.conversations.iter_mut().for_each(|one| self.add_to_conversation(one));
             }
-            Body::Synced(synced) => {
-                let changed = synced.changes.iter_mut().filter_map(changed_conversation);
-                let conversations = synced.conversations.iter_mut().chain(changed);
-                conversations.flat_map(|one| &mut one.last).for_each(add);
-                for change in &mut synced.changes {
-                    if let Some(pb::change::Value::Profile(profile)) = &mut change.value {
-                        self.add_to_avatar(&mut profile.avatar);
-                    }
-                }
+            Body::Synced(synced) => self.add_to_synced(synced),
+            Body::Thread(thread) => thread.message.iter_mut().for_each(add),
+            Body::Threads(page) => {
+                page.threads.iter_mut().flat_map(|thread| &mut thread.message).for_each(add);
+            }
+            Body::ScheduledMessages(scheduled) => {
+                let contents = scheduled.messages.iter_mut().flat_map(|one| &mut one.content);
+                contents.for_each(|content| self.add_to_content(content));
             }
             Body::Profiles(page) => {
                 page.profiles.iter_mut().for_each(|one| self.add_to_avatar(&mut one.avatar));
@@ -119,6 +118,25 @@ impl Links {
             _ => {}
         }
         body
+    }
+
+    fn add_to_conversation(&self, conversation: &mut pb::Conversation) {
+        self.add_to_avatar(&mut conversation.avatar);
+        conversation.last.iter_mut().for_each(|last| self.add_to_message(last));
+    }
+
+    fn add_to_synced(&self, synced: &mut pb::Synced) {
+        use pb::change::Value;
+        synced.conversations.iter_mut().for_each(|one| self.add_to_conversation(one));
+        synced.profiles.iter_mut().for_each(|profile| self.add_to_avatar(&mut profile.avatar));
+        for value in synced.changes.iter_mut().flat_map(|change| &mut change.value) {
+            match value {
+                Value::Conversation(conversation) => self.add_to_conversation(conversation),
+                Value::Profile(profile) => self.add_to_avatar(&mut profile.avatar),
+                Value::Thread(pb::Thread { message: Some(root), .. }) => self.add_to_message(root),
+                _ => {}
+            }
+        }
     }
 
     /// Replaces the addresses in a message by links.
@@ -215,11 +233,4 @@ fn segment(name: &str) -> String {
         return "file".to_owned();
     }
     name.replace(|letter: char| letter.is_control() || matches!(letter, '/' | '\\'), "_")
-}
-
-const fn changed_conversation(change: &mut pb::Change) -> Option<&mut pb::Conversation> {
-    match &mut change.value {
-        Some(pb::change::Value::Conversation(conversation)) => Some(conversation),
-        _ => None,
-    }
 }

@@ -14,7 +14,7 @@ use proto::{
 };
 use state_machine::files::{Address, Thumbnail, Variant};
 
-use super::{text, time};
+use super::{text, threads, time};
 use crate::{
     links::address_in,
     wire::pb::{self, content::Kind},
@@ -106,6 +106,7 @@ pub fn read_options(options: Option<pb::Options>) -> Result<MessageOptions, Erro
         },
         priority: read_priority(priority),
         reply_to: options.reply_to.map(Sequence),
+        thread: options.thread.map(Sequence),
         data: options.data,
     })
 }
@@ -152,13 +153,16 @@ pub(crate) fn write_message(message: &Message) -> pb::Message {
         edited_at: message.edited_at.map_or(0, |at| at.0),
         reactions: message.reactions.clone(),
         pinned: message.pinned,
+        own_reactions: message.own_reactions.clone(),
+        thread: message.thread.as_ref().map(threads::write_summary),
     }
 }
 
 /// `None` where everything is as usual: most messages are plain.
-fn write_options(options: &MessageOptions) -> Option<pb::Options> {
+pub(crate) fn write_options(options: &MessageOptions) -> Option<pb::Options> {
     (*options != MessageOptions::default()).then(|| pb::Options {
         reply_to: options.reply_to.map(|seq| seq.0),
+        thread: options.thread.map(|root| root.0),
         mentions: names(&options.mentions.users),
         mention_all: options.mentions.all,
         no_unread: options.no_unread,

@@ -7,7 +7,9 @@ mod content;
 mod group;
 pub mod output;
 pub mod parse;
+mod scheduled;
 mod text;
+mod threads;
 pub mod time;
 
 pub use accounts::{profile, read_platform, read_rules, write_account};

@@ -9,7 +9,7 @@ use proto::{
         conversation::Entity,
         event::{Reply, RequestOutcome},
         id::{Sequence, UserId, UserSeq},
-        query::{Answer, ConversationView, HistoryPage, Page, SyncAnswer, Value},
+        query::{Answer, ConversationView, HistoryPage, Page, ProfileView, SyncAnswer, Value},
         reject::Reject,
     },
     level::Level,
@@ -18,7 +18,7 @@ use proto::{
 use super::{
     accounts,
     content::{self, names},
-    group, text,
+    group, scheduled, text, threads,
 };
 use crate::wire::pb::{self, server_frame::Body};
 
@@ -111,10 +111,7 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             Body::Devices(pb::Devices { devices })
         }
         Answer::Profiles(profiles) => {
-            let one = |view: &proto::im::query::ProfileView| {
-                accounts::write_profile(view.user.as_str(), &view.profile)
-            };
-            Body::Profiles(pb::Profiles { profiles: profiles.iter().map(one).collect() })
+            Body::Profiles(pb::Profiles { profiles: profiles.iter().map(profile).collect() })
         }
         Answer::Conversations(page) => {
             let next = if page.more { page.rows.last() } else { None };
@@ -145,8 +142,8 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             next: found.next.as_ref().map(text::search_text).unwrap_or_default(),
         }),
         Answer::Revisions(page) => Body::Revisions(pb::Revisions {
-            messages: page.rows.iter().map(|(_, m)| content::write_message(m)).collect(),
-            revision: page.rows.last().map_or(0, |(revision, _)| *revision),
+            messages: page.messages.iter().map(content::write_message).collect(),
+            revision: page.revision,
             more: page.more,
         }),
         Answer::Edits(edits) => {
@@ -156,6 +153,11 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             };
             Body::Edits(pb::Edits { edits: edits.iter().map(one).collect() })
         }
+        Answer::Threads(page) => Body::Threads(threads::write_page(page)),
+        Answer::Thread(thread) => Body::Thread(threads::write(thread)),
+        Answer::Scheduled(messages) => Body::ScheduledMessages(pb::ScheduledMessages {
+            messages: messages.iter().map(scheduled::write).collect(),
+        }),
         Answer::Pins(pins) => sequences(pins.iter().map(|(seq, _)| *seq)),
         Answer::Mentions(seqs) => sequences(seqs.iter().copied()),
         Answer::Receipts(receipts) => Body::Receipts(pb::Receipts {
@@ -236,6 +238,10 @@ pub fn rows<K: ToString, V, T>(
     (page.rows.iter().map(|(key, value)| write(key, value)).collect(), next)
 }
 
+fn profile(view: &ProfileView) -> pb::Profile {
+    accounts::write_profile(view.user.as_str(), &view.profile)
+}
+
 fn users<V>(page: &Page<UserId, V>) -> Body {
     let (users, next) = rows(page, |user, _| user.to_string());
     Body::Users(pb::Users { users, next })
@@ -259,6 +265,7 @@ fn history(page: &HistoryPage, about: &str) -> pb::Messages {
 /// A conversation in its wire form.
 pub fn conversation(view: &ConversationView) -> pb::Conversation {
     let settings = &view.own.settings;
+    let peer = view.peer.unwrap_or_default();
     pb::Conversation {
         id: view.conversation.to_string(),
         head: view.head.head.0,
@@ -278,6 +285,14 @@ pub fn conversation(view: &ConversationView) -> pb::Conversation {
         listed: view.listed,
         last: view.last.as_deref().map(content::write_message),
         role: group::write_role(view.member.role).into(),
+        title: view.title.clone(),
+        avatar: view.avatar.clone(),
+        mentioned: view.mentioned,
+        peer_read: peer.read.0,
+        peer_delivered: peer.delivered.0,
+        first_visible: view.first_visible.0,
+        active_at: view.active_at.0,
+        thread_unread: view.thread_unread,
     }
 }
 
@@ -289,6 +304,7 @@ fn synced(sync: &SyncAnswer) -> pb::Synced {
         heads: text::heads_text(&sync.next_heads),
         more: sync.more,
         reset: sync.reset,
+        profiles: sync.profiles.iter().map(profile).collect(),
     }
 }
 
@@ -309,6 +325,10 @@ pub(crate) fn entity(entity: &Entity) -> (pb::Entity, String, u64) {
             return (pb::Entity::HiddenMessage, conversation.to_string(), seq.0);
         }
         Entity::JoinRequest(group) => (pb::Entity::JoinRequest, group.to_string()),
+        Entity::Thread(conversation, root) => {
+            return (pb::Entity::Thread, conversation.to_string(), root.0);
+        }
+        Entity::Scheduled => (pb::Entity::Scheduled, String::new()),
     };
     (what, id, 0)
 }
@@ -333,6 +353,7 @@ fn change(user_seq: UserSeq, what: &Entity, value: &Value) -> pb::Change {
         }
         Value::Conversation(view) => Some(Change::Conversation(conversation(view))),
         Value::JoinRequest(request) => Some(Change::Join(group::write_join(None, request))),
+        Value::Thread(thread) => Some(Change::Thread(threads::write(thread))),
     };
     pb::Change {
         user_seq: user_seq.0,

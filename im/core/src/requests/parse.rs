@@ -1,17 +1,23 @@
 //! Request parsing for messages and conversations. Accounts and groups have their own modules.
 
+use std::collections::BTreeMap;
+
 use platform_http::Error;
 use proto::{
     im::{
         command::{Action, ConversationAction, MessageAction, Send, SettingsChange},
         id::{ConversationId, Sequence},
+        limit::PAGE_MAX,
         message::RemovalReason,
         query::{QueryKind, SyncFrom},
     },
     store::Direction,
 };
 
-use super::{ChatRequest, Read, RequestActor, accounts, content, group, known, text, time};
+use super::{
+    ChatRequest, Read, RequestActor, accounts, content, group, known, scheduled, text, threads,
+    time,
+};
 use crate::wire::pb::{self, client_frame::Body};
 
 /// Reads a request that the node answers. Requests about the socket itself, presence, typing and
@@ -46,6 +52,13 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
         | Body::ReactionsGet(_)
         | Body::PinsGet(_)
         | Body::EditsGet(_) => message(body, asker),
+        Body::ThreadList(_) | Body::ThreadGet(_) | Body::ThreadFollow(_) => {
+            threads::read(body, asker)
+        }
+        Body::Schedule(_) | Body::ScheduledList(_) | Body::ScheduledCancel(_) => {
+            scheduled::read(body, asker)
+        }
+        Body::DeliveredMany(many) => read_delivered_many(&many),
         Body::Sync(_)
         | Body::Read(_)
         | Body::Delivered(_)
@@ -83,14 +96,12 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
 
 fn message(body: Body, asker: &RequestActor<'_>) -> Read {
     Ok(match body {
-        Body::Send(send) => return read_send(send, asker),
-        Body::Pull(pull) => ChatRequest::query(QueryKind::History {
-            conversation: text::conversation(&pull.conversation)?,
-            from: Sequence(pull.from),
-            direction: if pull.down { Direction::Down } else { Direction::Up },
-            limit: text::limit(pull.limit),
-        })
-        .about(pull.conversation),
+        Body::Send(send) => {
+            let send = read_send(send, asker)?;
+            let about = send.conversation.to_string();
+            ChatRequest::change(Action::Send(Box::new(send))).about(about)
+        }
+        Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?).about(pull.conversation),
         Body::Edit(edit) => {
             let content = Box::new(content::read(edit.content)?);
             on_message(&edit.conversation, edit.seq, MessageAction::Edit { content })?
@@ -121,7 +132,31 @@ fn message(body: Body, asker: &RequestActor<'_>) -> Read {
     })
 }
 
-fn read_send(send: pb::Send, asker: &RequestActor<'_>) -> Read {
+fn read_pull(pull: &pb::Pull) -> Result<QueryKind, Error> {
+    let conversation = text::conversation(&pull.conversation)?;
+    let from = Sequence(pull.from);
+    let direction = if pull.down { Direction::Down } else { Direction::Up };
+    let limit = text::limit(pull.limit);
+    Ok(match pull.thread.map(Sequence) {
+        None => QueryKind::History { conversation, from, direction, limit },
+        Some(root) => QueryKind::Replies { conversation, root, from, direction, limit },
+    })
+}
+
+fn read_delivered_many(many: &pb::DeliveredMany) -> Read {
+    if many.conversations.len() > PAGE_MAX {
+        return Err(Error::TooMany { what: "conversations of one request", limit: PAGE_MAX });
+    }
+
+    let mut cursors: BTreeMap<ConversationId, Sequence> = BTreeMap::new();
+    for delivered in &many.conversations {
+        let highest = cursors.entry(text::conversation(&delivered.conversation)?).or_default();
+        *highest = Sequence(delivered.seq).max(*highest);
+    }
+    Ok(ChatRequest::change(Action::DeliveredMany(cursors)))
+}
+
+pub(super) fn read_send(send: pb::Send, asker: &RequestActor<'_>) -> Result<Send, Error> {
     let conversation = match send.to {
         Some(pb::send::To::Conversation(id)) => text::conversation(&id)?,
         Some(pb::send::To::User(peer)) => ConversationId::between(asker.user, &text::user(&peer)?)
@@ -131,14 +166,12 @@ fn read_send(send: pb::Send, asker: &RequestActor<'_>) -> Read {
     if send.cmid.is_empty() {
         return Err(Error::Malformed("cmid is missing"));
     }
-    let about = conversation.to_string();
-    let send = Send {
+    Ok(Send {
         conversation,
         key: text::key("cmid", &send.cmid)?,
         content: content::read(send.content)?,
         options: content::read_options(send.options)?,
-    };
-    Ok(ChatRequest::change(Action::Send(Box::new(send))).about(about))
+    })
 }
 
 fn on_message(conversation: &str, seq: u64, action: MessageAction) -> Read {
@@ -182,9 +215,15 @@ fn conversation(body: Body, asker: &RequestActor<'_>) -> Read {
             after: proto::im::id::UserSeq(sync.user_seq),
             heads: text::heads(&sync.heads)?,
             limit: text::limit(sync.limit),
+            from_now: sync.from_now,
+            peers: sync.peers,
         }))),
         Body::Read(read) => {
-            let action = ConversationAction::Read { seq: Sequence(read.seq) };
+            let seq = Sequence(read.seq);
+            let action = match read.thread.map(Sequence) {
+                None => ConversationAction::Read { seq },
+                Some(root) => ConversationAction::ReadThread { root, seq },
+            };
             on_conversation(&read.conversation, action)?
         }
         Body::Delivered(delivered) => {

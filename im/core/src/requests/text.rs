@@ -170,12 +170,15 @@ pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
     read().ok_or(Error::Malformed("heads is not from an earlier answer"))
 }
 
-/// What to search for, and how far an earlier answer came: `conversation.before`.
+/// What to search for, and how far an earlier answer came: `[at.]conversation.before`.
 pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
     let read = || {
-        let (conversation, before) = asked.after.rsplit_once('.')?;
+        let (place, before) = asked.after.rsplit_once('.')?;
         let before = Sequence(before.parse().ok()?);
-        Some(SearchCursor { conversation: conversation.parse().ok()?, before })
+        // No conversation id begins with a digit.
+        let timed = place.split_once('.').and_then(|(at, rest)| Some((at.parse().ok()?, rest)));
+        let (at, conversation) = timed.map_or((None, place), |(at, rest)| (Some(at), rest));
+        Some(SearchCursor { at: at.map(LogTime), conversation: conversation.parse().ok()?, before })
     };
     let malformed = Error::Malformed("after is not from an earlier answer");
     let after = if asked.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
@@ -191,7 +194,8 @@ pub(crate) fn search(user: UserId, asked: pb::Search) -> Result<Search, Error> {
 }
 
 pub(crate) fn search_text(place: &SearchCursor) -> String {
-    format!("{}.{}", place.conversation, place.before.0)
+    let at = place.at.map(|at| format!("{}.", at.0)).unwrap_or_default();
+    format!("{at}{}.{}", place.conversation, place.before.0)
 }
 
 pub(crate) fn sequences<C: FromIterator<Sequence>>(seqs: &[u64]) -> C {

@@ -49,7 +49,11 @@ fn joined_frames_read_as_one_batch_in_order() {
 
 #[test]
 fn both_codecs_read_the_same_request() {
-    let body = pb::client_frame::Body::Read(pb::Read { conversation: "g:x".to_owned(), seq: 9 });
+    let body = pb::client_frame::Body::Read(pb::Read {
+        conversation: "g:x".to_owned(),
+        seq: 9,
+        thread: None,
+    });
     let frame = pb::ClientFrame { rid: 3, body: Some(body) };
     assert_eq!(Codec::Protobuf.decode(&frame.encode_to_vec()), Ok(frame.clone()));
     let json = br#"{"rid":3,"read":{"conversation":"g:x","seq":9},"later":{"a":[1]}}"#;

@@ -5,13 +5,13 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use axum::{Json, extract::State};
 use futures_util::future::join_all;
 use im_core::wire::pb;
-use im_server::rest::ChatRestRequest;
+use im_server::rest::{ChatCaller, ChatRestRequest};
 use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
-use state_machine::files::{self, Command, File, Position};
+use state_machine::files::{self, Command, File, FileId, Position};
 use storage_store::FilesRequest;
 
 use super::{Api, file_id, info, is_in_charge};
@@ -48,6 +48,12 @@ const STATUS: Operation = Operation::new(
     "FileStatus",
     "Returns the nodes' free space and recent failures. For back ends.",
 );
+const LOOKUP: Operation = Operation::new(
+    ("POST", "/v1/files/lookup"),
+    Some("FileLookup"),
+    "FileList",
+    "Describes up to 100 files, with fresh links. Those that do not exist are left out.",
+);
 const GET: Operation = Operation::new(
     ("GET", ONE),
     None,
@@ -62,7 +68,8 @@ const DELETE: Operation = Operation::new(
 );
 
 pub(super) fn endpoints() -> Endpoints<Api> {
-    let endpoints = Endpoints::default().route(LIST, list).route(USAGE, usage);
+    let endpoints =
+        Endpoints::default().route(LIST, list).route(USAGE, usage).route(LOOKUP, lookup);
     endpoints.route(STATUS, status).route(GET, get).route(DELETE, delete)
 }
 
@@ -72,8 +79,34 @@ async fn get(
     request: ChatRestRequest,
 ) -> Result<Json<pb::FileInfo>, Error> {
     let file = existing(&api, &id).await?;
-    let describe = if is_in_charge(&request.caller, &file) { info::full } else { info::public };
-    Ok(Json(pb::FileInfo { lost: api.is_lost(file.id).await?, ..describe(&api, &file) }))
+    Ok(Json(describe(&api, &request.caller, &file).await?))
+}
+
+async fn lookup(
+    State(api): State<Api>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::FileList>, Error> {
+    let pb::FileLookup { ids } = request.body()?;
+    if ids.len() > PAGE_MAX {
+        return Err(Error::TooMany { what: "ids of one request", limit: PAGE_MAX });
+    }
+
+    // Ids come from messages, where anybody can write one that is malformed. It names no file.
+    let ids: Vec<FileId> = ids.iter().filter_map(|id| id.parse().ok()).collect();
+    let found: Vec<File> =
+        read(&api, |rows| ids.into_iter().filter_map(|id| files::get(rows, id)).collect()).await?;
+
+    let mut files = Vec::with_capacity(found.len());
+    for file in &found {
+        files.push(describe(&api, &request.caller, file).await?);
+    }
+    Ok(Json(pb::FileList { files, next: String::new() }))
+}
+
+/// What a caller may know of a file.
+async fn describe(api: &Api, caller: &ChatCaller, file: &File) -> Result<pb::FileInfo, Error> {
+    let info = if is_in_charge(caller, file) { info::full } else { info::public };
+    Ok(pb::FileInfo { lost: api.is_lost(file.id).await?, ..info(api, file) })
 }
 
 async fn delete(

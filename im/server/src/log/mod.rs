@@ -1,11 +1,13 @@
 //! Chat's connection to the cluster: commands and queries go to the log, soft state to the mesh.
 
 mod room_closure;
+mod search;
 mod soft_state;
 
 use im_core::node_api::{
     CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
 };
+use im_search::Index;
 use mesh::Mesh;
 use platform_log::{
     CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
@@ -13,12 +15,13 @@ use platform_log::{
 use proto::{
     error::ErrorCode,
     id::NodeId,
-    im::{Action, Actor, Command, Reject},
+    im::{Action, Actor, Command, Query, QueryKind, Reject},
 };
 use state_machine::chat::Chat;
 use tokio::sync::mpsc;
 
 pub use self::room_closure::end_live_chats_with_rooms;
+use self::search::Searches;
 
 /// Requests that may wait for the log.
 const REQUESTS_MAX: usize = 16_384;
@@ -31,12 +34,14 @@ const BATCH_MAX: usize = 4_096;
 pub fn connect(
     log: &LogClient,
     mesh: &Mesh,
+    index: Index,
     voters: impl Fn() -> Vec<NodeId> + Send + 'static,
 ) -> (Requests, NodeEvents) {
     let (requests_out, requests) = mpsc::channel(REQUESTS_MAX);
     let (events_out, events) = mpsc::channel(EVENTS_MAX);
     let updates = Subscription::new(log);
-    tokio::spawn(serve(log.clone(), mesh.clone(), updates.submitter().clone(), requests));
+    let searches = Searches::new(log.clone(), index);
+    tokio::spawn(serve(log.clone(), mesh.clone(), searches, updates.submitter().clone(), requests));
     tokio::spawn(deliver(updates, events_out.clone()));
     tokio::spawn(soft_state::receive(mesh.clone(), voters, events_out));
     (requests_out, events)
@@ -45,6 +50,7 @@ pub fn connect(
 async fn serve(
     log: LogClient,
     mesh: Mesh,
+    searches: Searches,
     submitter: Submitter<Chat, CommandReply>,
     mut requests: mpsc::Receiver<Request>,
 ) {
@@ -53,6 +59,12 @@ async fn serve(
             Request::Propose { command, back, parent } => {
                 let sender = sender_of(&command);
                 parent.sync_scope(|| submitter.submit_from::<Chat>(sender, &command, back));
+            }
+            Request::Query { query, back } if matches!(query.kind, QueryKind::Search(_)) => {
+                let Query { viewer, kind: QueryKind::Search(search) } = *query else { continue };
+                let answer = searches.clone().answer(viewer, search);
+                // The caller may be gone.
+                tokio::spawn(async move { _ = back.send(answer.await) });
             }
             Request::Query { query, back } => {
                 let now = log.log_time();

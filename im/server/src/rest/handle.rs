@@ -349,9 +349,12 @@ async fn ask(
         None => nobody()?,
     };
     let mut body = body;
-    if let pb::client_frame::Body::Send(send) = &mut body
-        && send.cmid.is_empty()
-    {
+    let send = match &mut body {
+        pb::client_frame::Body::Send(send) => Some(send),
+        pb::client_frame::Body::Schedule(schedule) => schedule.send.as_mut(),
+        _ => None,
+    };
+    if let Some(send) = send.filter(|send| send.cmid.is_empty()) {
         send.cmid = key.0.to_vec().into();
     }
     let asked = requests::read(body, &RequestActor { user: &user, key })?;

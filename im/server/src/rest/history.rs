@@ -70,6 +70,9 @@ fn sent(one: pb::MessageImport, has_times: bool, now: LogTime) -> Row<ImportedMe
     if !one.reply_to_cmid.is_empty() {
         requests::key("replyToCmid", &one.reply_to_cmid)?;
     }
+    if one.options.as_ref().is_some_and(|options| options.thread.is_some()) {
+        return Err(Error::field("options.thread", "threads cannot be imported"));
+    }
     let options = one.options.map(|options| pb::Options { reply_to: None, ..options });
     Ok(ImportedMessage {
         sender: requests::id("sender", &one.sender)?,

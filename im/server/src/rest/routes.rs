@@ -158,6 +158,7 @@ pub const ROUTES: &[Route] = &[
     get("/v1/conversations/{conversation}/mentions", "mentionsGet", "MentionsGet", "Sequences"),
     get("/v1/conversations/{conversation}/revisions", "revisionsGet", "RevisionsGet", "Revisions")
         .anybody(),
+    done("PUT", "/v1/delivered", "deliveredMany", "DeliveredMany"),
     get("/v1/unread", "unreadGet", "UnreadGet", "Unread"),
     // Messages.
     get("/v1/search", "search", "Search", "Found"),
@@ -214,4 +215,24 @@ pub const ROUTES: &[Route] = &[
     .anybody(),
     get("/v1/conversations/{conversation}/messages/{seq}/edits", "editsGet", "EditsGet", "Edits")
         .anybody(),
+    // Threads.
+    get("/v1/threads", "threadList", "ThreadList", "Threads"),
+    get("/v1/conversations/{conversation}/threads/{root}", "threadGet", "ThreadGet", "Thread"),
+    done(
+        "PUT",
+        "/v1/conversations/{conversation}/threads/{root}/follow",
+        "threadFollow",
+        "ThreadFollow",
+    ),
+    done(
+        "DELETE",
+        "/v1/conversations/{conversation}/threads/{root}/follow",
+        "threadFollow",
+        "ThreadFollow",
+    )
+    .fixed("unfollow"),
+    // Scheduled messages.
+    get("/v1/scheduled", "scheduledList", "ScheduledList", "ScheduledMessages"),
+    done("POST", "/v1/scheduled", "schedule", "Schedule"),
+    done("POST", "/v1/scheduled/cancel", "scheduledCancel", "ScheduledCancel"),
 ];

@@ -29,6 +29,7 @@ impl Lane {
             Actor::Backend { user } => user.as_ref(),
         };
         let conversation = match &command.action {
+            // A `Schedule` stays in the lane of its cancellation, which names no conversation.
             Action::Send(send) => Some(send.conversation.clone()),
             Action::Message { conversation, .. } | Action::Conversation { conversation, .. } => {
                 Some(conversation.clone())

@@ -69,7 +69,7 @@ impl Kind {
         use GroupAction::{Create, Invite, Join, Update, UpdateMember};
         use RelationAction::{Accept, Refuse, Request};
         Some(match action {
-            Action::Send(_) => Self::Message,
+            Action::Send(_) | Action::Schedule { .. } => Self::Message,
             Action::Message { action: MessageAction::Edit { .. }, .. } => Self::Edit,
             Action::Group {
                 action: Create(_) | Update(_) | Invite { .. } | Join { .. } | UpdateMember { .. },

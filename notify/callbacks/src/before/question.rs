@@ -31,7 +31,11 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
         Actor::Backend { user } => json!({ "user": user, "byBackend": true }),
     });
     fields.extend(fields_of(match &command.action {
-        Action::Send(send) => {
+        Action::Send(send) | Action::Schedule { send, .. } => {
+            let scheduled_at = match &command.action {
+                Action::Schedule { at, .. } => Some(at.0.to_string()),
+                _ => None,
+            };
             let pb::Message { content, options, .. } = wire.draft(&send.content, &send.options);
             let cmid = json!(pb::Message { cmid: send.key.0.to_vec().into(), ..pb::Message::default() });
             json!({
@@ -40,6 +44,7 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
                 "cmid": cmid.get("cmid"),
                 "content": content,
                 "options": options.unwrap_or_default(),
+                "scheduledAt": scheduled_at,
             })
         }
         Action::Message { conversation, seq, action: MessageAction::Edit { content } } => json!({

@@ -73,7 +73,7 @@ fn whole<T: Clone + PartialEq>(
 
 fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Result<(), Error> {
     match action {
-        Action::Send(send) => {
+        Action::Send(send) | Action::Schedule { send, .. } => {
             content(&mut send.content, changes)?;
             options(send, changes, wire)?;
         }

@@ -91,7 +91,7 @@ impl Holder {
         let withdrawal = Some(Subject::Withdrawal(topic, seq));
         let Some(read) = state.done_up_to else { return withdrawal };
         // An invitation has no sequence. The member's first receipt withdraws it.
-        if seq > Sequence(0) && seq <= read {
+        if (seq > Sequence(0) && seq <= read) || state.read_replies.contains(&seq) {
             return withdrawal;
         }
 

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use proto::{
-    im::{Body, ConversationId, Head, Message, Sequence, UserId, message::Priority},
+    im::{
+        Body, ConversationId, Head, Message, MessageOptions, Sequence, UserId, message::Priority,
+    },
     time::LogTime,
 };
 use state_chat::ChatRows;
@@ -27,6 +29,13 @@ pub(super) struct Digest {
     pub(super) since: LogTime,
     /// Of those that count as unread.
     pub(super) latest: Option<Item>,
+    /// The same, of those that the sender of `latest` did not send. It is news to that sender if
+    /// `latest` was scheduled.
+    pub(super) latest_of_others: Option<Item>,
+    /// Of the replies in each thread, by root.
+    pub(super) replies: BTreeMap<Sequence, Item>,
+    /// Of the replies in each thread that mention or answer a user.
+    pub(super) named_in_thread: BTreeMap<(UserId, Sequence), Item>,
     /// Of those that mention all members.
     pub(super) everybody: Option<Item>,
     /// Of those that mention or answer a user.
@@ -37,7 +46,8 @@ pub(super) struct Digest {
 
 /// Whether a message is pushed at all, judging by itself.
 pub(crate) const fn is_pushed(message: &Message) -> bool {
-    message.may_count() && !message.options.no_push && matches!(message.body, Body::Content(_))
+    let is_wanted = !message.options.no_unread && !message.options.no_push;
+    message.sender.is_some() && is_wanted && matches!(message.body, Body::Content(_))
 }
 
 impl Digest {
@@ -53,22 +63,55 @@ impl Digest {
         for message in messages.take_while(|message| message.at >= since) {
             digest.messages += 1;
             let Some(item) = Item::of(&message) else { continue };
-            if head.counts {
-                digest.latest.get_or_insert_with(|| item.clone());
+            let thread = message.options.thread;
+            match thread {
+                Some(root) => {
+                    digest.replies.entry(root).or_insert_with(|| item.clone());
+                }
+                None if head.counts => digest.add_counted(&item),
+                None => {}
             }
-            if conversation.group().is_none() {
+
+            if conversation.group().is_some() {
+                digest.add_mentions(chat, conversation, message.options, item);
+            } else if thread.is_none()
+                && chat
+                    .member(conversation, &item.sender)
+                    .is_none_or(|sender| sender.read >= item.seq)
+            {
+                // One of the two gets this message, and the other has read all before it.
                 break;
-            }
-            let answered = message.options.reply_to.and_then(|seq| chat.message(conversation, seq));
-            let mentions = message.options.mentions;
-            for user in mentions.users.into_iter().chain(answered.and_then(|one| one.sender)) {
-                digest.named.entry(user).or_insert_with(|| item.clone());
-            }
-            if mentions.all {
-                digest.everybody.get_or_insert(item);
             }
         }
         digest
+    }
+
+    fn add_counted(&mut self, item: &Item) {
+        if self.latest.get_or_insert_with(|| item.clone()).sender != item.sender {
+            self.latest_of_others.get_or_insert_with(|| item.clone());
+        }
+    }
+
+    fn add_mentions(
+        &mut self,
+        chat: ChatRows<'_>,
+        conversation: &ConversationId,
+        options: MessageOptions,
+        item: Item,
+    ) {
+        let answered = options.reply_to.and_then(|seq| chat.message(conversation, seq));
+        let named = options.mentions.users.into_iter().chain(answered.and_then(|one| one.sender));
+        for user in named.filter(|user| *user != item.sender) {
+            match options.thread {
+                Some(root) => {
+                    self.named_in_thread.entry((user, root)).or_insert_with(|| item.clone())
+                }
+                None => self.named.entry(user).or_insert_with(|| item.clone()),
+            };
+        }
+        if options.mentions.all && options.thread.is_none() {
+            self.everybody.get_or_insert(item);
+        }
     }
 }
 

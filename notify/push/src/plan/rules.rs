@@ -1,7 +1,7 @@
 //! What one member is told of a conversation: cursors, mentions, mute and invitations.
 
 use proto::{
-    im::{ConversationId, Member, UserId},
+    im::{ConversationId, Member, Sequence, UserId},
     time::LogTime,
 };
 use state_chat::ChatRows;
@@ -31,15 +31,23 @@ impl Recipient<'_> {
         digest: &Digest,
     ) -> Result<Subject, Skip> {
         let member = self.chat.member(conversation, self.user).ok_or(Skip::Read)?;
-        let is_unread = |item: &&Item| {
-            item.seq > member.read && item.seq >= member.visible_from && item.at >= self.since
-        };
+        let is_unread = |item: &&Item| self.is_new(item, &member, member.read);
         let is_heard = |item: &&Item| !self.chat.has_blocked(self.user, &item.sender);
-        let usual = if conversation.group().is_some() { Class::Group } else { Class::Direct };
+        let counted =
+            [&digest.latest, &digest.latest_of_others].into_iter().flatten().find(is_unread);
+        let (named_in_reply, reply) = self.unread_replies(conversation, digest, &member);
+
+        // In a private conversation the newest message wins; in a group, the most personal.
+        let (direct, usual) = match conversation {
+            ConversationId::Private(_) => (newest(reply.into_iter().chain(counted)), None),
+            ConversationId::Group(_) => (reply, counted),
+        };
+        let named = digest.named.get(self.user).filter(is_unread);
         let found = [
-            (digest.named.get(self.user).filter(is_unread).filter(is_heard), Class::Mention),
+            (newest(named.into_iter().chain(named_in_reply).filter(is_heard)), Class::Mention),
             (digest.everybody.as_ref().filter(is_unread).filter(is_heard), Class::Direct),
-            (digest.latest.as_ref().filter(is_unread), usual),
+            (direct, Class::Direct),
+            (usual, Class::Group),
         ];
         let Some((item, class)) = found.into_iter().find_map(|(item, class)| Some((item?, class)))
         else {
@@ -58,6 +66,36 @@ impl Recipient<'_> {
             class,
             is_silent,
         }))
+    }
+
+    /// Whether a message is news to a member whose cursor is `read`.
+    fn is_new(&self, item: &Item, member: &Member, read: Sequence) -> bool {
+        let is_unread = item.seq > read && item.seq >= member.visible_from;
+        is_unread && item.at >= self.since && item.sender != *self.user
+    }
+
+    /// Of the unread replies in the threads that the user follows: the newest that names the user,
+    /// and the newest of all.
+    fn unread_replies<'d>(
+        &self,
+        conversation: &ConversationId,
+        digest: &'d Digest,
+        member: &Member,
+    ) -> (Option<&'d Item>, Option<&'d Item>) {
+        if digest.replies.is_empty() {
+            return (None, None);
+        }
+
+        let mut cursors = self.chat.thread_cursors(self.user, conversation);
+        cursors.retain(|(root, cursor)| cursor.following && digest.replies.contains_key(root));
+        let newest_unread = |find: &dyn Fn(Sequence) -> Option<&'d Item>| {
+            newest(cursors.iter().filter_map(|(root, cursor)| {
+                let item = find(*root).filter(|item| self.is_new(item, member, cursor.read))?;
+                (!self.chat.has_blocked(self.user, &item.sender)).then_some(item)
+            }))
+        };
+        let named = newest_unread(&|root| digest.named_in_thread.get(&(self.user.clone(), root)));
+        (named, newest_unread(&|root| digest.replies.get(&root)))
     }
 
     /// Whether it is told even in quiet hours.
@@ -79,4 +117,8 @@ impl Recipient<'_> {
         let has_looked = last_read.is_some_and(|message| message.at > member.joined_at);
         (!has_looked && !self.is_muted(group)).then(|| Subject::Invitation(group.clone()))
     }
+}
+
+fn newest<'a>(items: impl Iterator<Item = &'a Item>) -> Option<&'a Item> {
+    items.max_by_key(|item| item.seq)
 }

@@ -8,6 +8,7 @@ use crate::{
     im::{
         id::{ClientKey, ConversationId, Sequence},
         message::{Content, MessageOptions, RemovalReason},
+        reject::Reject,
     },
     time::LogTime,
 };
@@ -23,6 +24,19 @@ pub struct Send {
     pub content: Content,
     /// How it travels.
     pub options: MessageOptions,
+}
+
+/// A message that waits for its time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScheduledMessage {
+    /// What will be sent.
+    pub send: Send,
+    /// When.
+    pub at: LogTime,
+    /// The back end scheduled it, and its rights apply.
+    pub by_backend: bool,
+    /// Why it was refused when its time came.
+    pub failure: Option<Reject>,
 }
 
 /// An action on an existing message.
@@ -79,6 +93,20 @@ pub enum ConversationAction {
     HideMessages {
         /// The sequence numbers.
         seqs: BTreeSet<Sequence>,
+    },
+    /// Has read a thread up to here.
+    ReadThread {
+        /// The thread's root.
+        root: Sequence,
+        /// The sequence number.
+        seq: Sequence,
+    },
+    /// Follows a thread, or no longer.
+    FollowThread {
+        /// The thread's root.
+        root: Sequence,
+        /// Whether it is on.
+        on: bool,
     },
 }
 

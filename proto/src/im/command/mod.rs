@@ -9,22 +9,23 @@ mod group;
 mod import;
 mod relation;
 
-use alloc::{boxed::Box, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
 
 pub use self::{
     account::{AccountAction, Keep, Login, ProfileChange},
-    conversation::{ConversationAction, MessageAction, Send, SettingsChange},
+    conversation::{ConversationAction, MessageAction, ScheduledMessage, Send, SettingsChange},
     group::{GroupAction, GroupChange, NewGroup},
     import::{ImportedMessage, NewFriendship, NewMember, OldGroup},
     relation::{FriendGroupAction, RelationAction},
 };
 use super::{
     account::{NewAccount, Settings},
-    id::{ConversationId, GroupId, Sequence, SessionId, UserId},
+    id::{ClientKey, ConversationId, GroupId, Sequence, SessionId, UserId},
     live_chat::{LiveChatAction, LiveChatId},
 };
+use crate::{level::Level, time::LogTime};
 
 /// A request to the replicated state. Variants below are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,4 +138,37 @@ pub enum Action {
         /// The action.
         action: LiveChatAction,
     },
+    /// The acting user has received several conversations up to these messages, at most `PAGE_MAX`.
+    /// Those that the user is not in are skipped.
+    DeliveredMany(BTreeMap<ConversationId, Sequence>),
+    /// Has a message of the acting user sent later. With an equal key again: replaces it, unless it
+    /// was sent.
+    Schedule {
+        /// The message.
+        send: Box<Send>,
+        /// When it is sent.
+        at: LogTime,
+    },
+    /// Removes the acting user's scheduled message with this key, if there is one.
+    CancelScheduled(ClientKey),
+}
+
+impl Action {
+    /// The feature level below which it must not enter the log.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        use ConversationAction::{FollowThread, ReadThread};
+        let is_new = match self {
+            Self::Send(send) => send.options.thread.is_some(),
+            Self::ImportMessages { messages, .. } => {
+                messages.iter().any(|message| message.options.thread.is_some())
+            }
+            Self::Conversation { action: ReadThread { .. } | FollowThread { .. }, .. }
+            | Self::DeliveredMany(_)
+            | Self::Schedule { .. }
+            | Self::CancelScheduled(_) => true,
+            _ => false,
+        };
+        if is_new { Level::STORE } else { Level::BASE }
+    }
 }

@@ -15,7 +15,7 @@ use crate::{
     actor::VerifiedActor,
     conversation,
     key::{self, Rest, table},
-    relation,
+    relation, scheduled, thread,
     tx::{self, Tx},
 };
 
@@ -51,6 +51,11 @@ pub(crate) fn group(tx: &mut Tx<'_>, id: &GroupId, budget: usize) -> (usize, boo
         table::REVISION,
         table::MENTION,
         table::GONE,
+        table::SENT_LATER,
+        table::THREAD,
+        table::THREAD_ORDER,
+        table::REPLY,
+        table::REPLY_GONE,
     ];
     let prefixes = of_messages.map(|table| key::of_conversation(table, &conversation));
     let of_users = [table::BAN, table::MUTE].map(|table| key::of_group(table, id));
@@ -64,6 +69,12 @@ pub(crate) fn group(tx: &mut Tx<'_>, id: &GroupId, budget: usize) -> (usize, boo
 /// Forgets a deleted account; returns how many rows that took, and whether it is done.
 pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, bool) {
     let count = (budget / ROWS_EACH).max(1);
+    let mut unsent = scheduled::keys(tx, user);
+    if !unsent.is_empty() {
+        unsent.truncate(count);
+        unsent.iter().for_each(|key| scheduled::remove(tx, user, *key));
+        return (unsent.len() * scheduled::ROWS_EACH, false);
+    }
     let ended = end_relations(tx, user, count);
     if ended > 0 {
         return (ended * ROWS_EACH, false);
@@ -83,7 +94,7 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
         let ended = u32::try_from(used).unwrap_or(u32::MAX);
         tx.count(user, |counts| counts.blocks = counts.blocks.saturating_sub(ended));
     }
-    for table in [table::HIDDEN, table::CHANGE, table::CHANGED_AT] {
+    for table in [table::HIDDEN, table::PEER_MOVED, table::CHANGE, table::CHANGED_AT] {
         used += tx.remove_prefix(&key::of_user(table, user), budget.saturating_sub(used));
     }
     let is_done = used < budget;
@@ -132,6 +143,7 @@ fn end_conversation(
     let Some(id) = conversation.group() else {
         conversation::count_pinned(tx, user, own.settings.pinned, false);
         tx.remove(key::own(user, conversation));
+        thread::cursor::schedule_cleanup(tx, user, conversation);
         tx.count(user, |counts| counts.conversations -= 1);
         return;
     };

@@ -37,7 +37,7 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
         let within = (conversation.clone(), lowest())..;
         let of_head = members.range(within).take_while(|((id, _), _)| id == conversation);
         for ((_, user), member) in of_head {
-            check_cursors(conversation, head, user, member, &own)?;
+            check_cursors(view, conversation, head, user, member, &own)?;
         }
     }
     check_revisions(view, &heads, &messages)?;
@@ -76,6 +76,7 @@ fn check_messages(
 }
 
 fn check_cursors(
+    view: &dyn View,
     conversation: &ConversationId,
     head: &Head,
     user: &UserId,
@@ -87,7 +88,11 @@ fn check_cursors(
     hold(Rule::Cursors, in_order, at)?;
     let after = messages.iter().filter(|message| message.seq > member.read);
     let counting = after.filter(|message| head.counts && message.may_count());
-    let others = counting.filter(|message| message.sender.as_ref() != Some(user));
+    // The user's own scheduled messages are in the count; queries take them off.
+    let others = counting.filter(|message| {
+        message.sender.as_ref() != Some(user)
+            || view.get(key::sent_later(conversation, user, message.seq).bytes()).is_some()
+    });
     let unread = head.counted.saturating_sub(member.read_counted.max(head.counted_before));
     hold(Rule::Counted, u64::try_from(others.count()) == Ok(unread), at)
 }

@@ -5,16 +5,22 @@ mod account;
 mod conversation;
 mod group;
 mod live_chat_lease;
+mod scheduled;
+mod thread;
 
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::fmt;
 
-use proto::store::{Direction, ScanControl, View};
+use proto::{
+    store::{Direction, ScanControl, View},
+    time::LogTime,
+};
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 use crate::{
-    key::{Key, Rest},
+    expiry::ExpiryTask,
+    key::{Key, Rest, table},
     tx,
 };
 
@@ -56,6 +62,12 @@ pub enum Rule {
     Extras,
     /// Leases of live chats are counted right, differ in their epochs, and their ends are filed.
     Live,
+    /// A thread's rows agree with its replies.
+    Threads,
+    /// The indexes of thread cursors agree with them, and cursors end with what they belong to.
+    ThreadCursors,
+    /// Scheduled messages and the tasks that send them agree.
+    Scheduled,
 }
 
 /// An invariant that does not hold.
@@ -88,12 +100,20 @@ pub fn check_invariants(view: &dyn View) -> Result<(), Violation> {
     account::check(view)?;
     conversation::check(view)?;
     group::check(view)?;
+    thread::check(view)?;
+    scheduled::check(view)?;
     live_chat_lease::check(view)
 }
 
 /// Whether a rule holds at a key.
 fn hold(rule: Rule, holds: bool, key: impl FnOnce() -> Vec<u8>) -> Result<(), Violation> {
     if holds { Ok(()) } else { Err(Violation { rule, key: key() }) }
+}
+
+/// The tasks that wait for housekeeping, with their times.
+fn tasks(view: &dyn View) -> Vec<(LogTime, ExpiryTask)> {
+    let task = |rest: &mut Rest<'_>| Some((LogTime(rest.number()?), tx::decode(rest.raw())));
+    tx::keys(view, &Key::of(table::WHEEL).bytes(), usize::MAX, task)
 }
 
 /// Every row of a table; a key that cannot be read is a broken invariant.

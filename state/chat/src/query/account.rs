@@ -90,7 +90,8 @@ pub(super) fn devices(reader: &Reader<'_>, user: &UserId) -> Vec<DeviceInfo> {
     session::devices(reader.view, user).into_iter().map(info).collect()
 }
 
-fn shown(reader: &Reader<'_>, user: &UserId) -> Option<ProfileView> {
+/// A profile as the viewer may see it.
+pub(super) fn shown(reader: &Reader<'_>, user: &UserId) -> Option<ProfileView> {
     let account: Account = reader.read(&key::account(user))?;
     let stored: Profile = reader.read(&key::profile(user)).unwrap_or_default();
     let closeness = match reader.viewer {

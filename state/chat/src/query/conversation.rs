@@ -1,6 +1,6 @@
 //! Conversation queries: a user's list, unread counts and mentions.
 
-use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
@@ -13,7 +13,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::Reader;
+use super::{Reader, details, thread::VisibleThreads};
 use crate::{
     key::{self, Key, Rest, table},
     tx,
@@ -63,7 +63,9 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         }
         QueryKind::Mentions(user, conversation) => {
             reader.only(user)?;
-            mentions(reader, user, conversation).map(Answer::Mentions)
+            let member = reader.read(&key::member(conversation, user));
+            let member = member.ok_or(Reject::ConversationNotFound)?;
+            Ok(Answer::Mentions(mentions(reader, user, conversation, &member, PAGE_MAX)))
         }
         _ => Err(Reject::NotPermitted),
     }
@@ -92,17 +94,31 @@ fn unread(
     }
     let from = member.read.next().max(head.first);
     let gone = sequences(reader, Key::of(table::GONE).conversation(conversation), from);
-    let hidden = Key::of(table::HIDDEN).user(user).conversation(conversation);
-    let hidden = sequences(reader, hidden, from).into_iter().filter(|seq| {
+    let exempt = exempt(reader, user, conversation, from).into_iter().filter(|seq| {
         let message: Option<Message> = reader.read(&key::message(conversation, *seq));
         message.is_some_and(|message| message.may_count() && !gone.contains(seq))
     });
-    let lost = gone.len() + hidden.count();
+    let lost = gone.len() + exempt.count();
     counted.saturating_sub(u64::try_from(lost).unwrap_or(u64::MAX))
 }
 
+/// Messages from one on that are not unread for this user alone: hidden ones, and its own that
+/// were scheduled.
+pub(super) fn exempt(
+    reader: &Reader<'_>,
+    user: &UserId,
+    conversation: &ConversationId,
+    from: Sequence,
+) -> BTreeSet<Sequence> {
+    let hidden = Key::of(table::HIDDEN).user(user).conversation(conversation);
+    let own = Key::of(table::SENT_LATER).conversation(conversation).user(user);
+    let mut exempt = sequences(reader, hidden, from);
+    exempt.extend(sequences(reader, own, from));
+    exempt
+}
+
 /// Places of messages, from one on, that stand at the end of rows with a prefix.
-fn sequences(reader: &Reader<'_>, rows: Key, from: Sequence) -> BTreeSet<Sequence> {
+pub(super) fn sequences(reader: &Reader<'_>, rows: Key, from: Sequence) -> BTreeSet<Sequence> {
     let prefix = rows.bytes();
     let mut start = prefix.clone();
     start.extend(from.0.to_be_bytes());
@@ -120,7 +136,7 @@ fn is_listed(head: &Head, own: &UserConversation) -> bool {
 }
 
 /// The first message a participant can see.
-pub(super) fn first_visible(head: &Head, member: &Member, own: &UserConversation) -> Sequence {
+pub(crate) fn first_visible(head: &Head, member: &Member, own: &UserConversation) -> Sequence {
     head.first.max(member.visible_from).max(own.cleared.next())
 }
 
@@ -137,9 +153,20 @@ pub(super) fn view(
         let row = key::hidden(user, conversation, head.head);
         reader.view.get(row.bytes()).is_some()
     };
-    let sees = head.head >= first_visible(&head, &member, &own) && !is_hidden();
-    let last: Option<Message> =
+    let first_visible = first_visible(&head, &member, &own);
+    let sees = head.head >= first_visible && !is_hidden();
+    let mut last: Option<Message> =
         sees.then(|| reader.read(&key::message(conversation, head.head))).flatten();
+    if let Some(last) = &mut last {
+        details::add(reader.view, Some(user), conversation, last);
+    }
+
+    let (title, avatar) = title_and_avatar(reader, user, conversation).unwrap_or_default();
+    let may_be_mentioned = conversation.group().is_some() && member.read < head.head;
+    let mentioned =
+        may_be_mentioned && !mentions(reader, user, conversation, &member, 1).is_empty();
+    let threads = VisibleThreads::new(reader, user, conversation, first_visible);
+
     let peer = conversation.pair().and_then(|pair| pair.other(user));
     let peer: Option<Member> = peer.and_then(|peer| reader.read(&key::member(conversation, peer)));
     let peer = peer.map(|peer| CursorView { read: peer.read, delivered: peer.delivered });
@@ -148,11 +175,40 @@ pub(super) fn view(
         unread: unread(reader, user, conversation, (&head, &member)),
         listed: is_listed(&head, &own),
         last: last.map(Box::new),
+        title,
+        avatar,
+        mentioned,
+        first_visible,
+        active_at: active_at(&head, &own),
+        // A reply revises its root, so most conversations need no look at cursors.
+        thread_unread: if head.revision == 0 { 0 } else { threads.followed_unread() },
         head,
         own,
         member,
         peer,
     })
+}
+
+/// Those of the group, or of the peer. A profile shows both even to whom its owner has blocked.
+fn title_and_avatar(
+    reader: &Reader<'_>,
+    user: &UserId,
+    conversation: &ConversationId,
+) -> Option<(String, String)> {
+    match conversation {
+        ConversationId::Group(group) => {
+            reader.read(&key::group(group)).map(|group| (group.info.name, group.info.avatar))
+        }
+        ConversationId::Private(pair) => {
+            let profile = reader.read(&key::profile(pair.other(user)?))?;
+            Some((profile.name, profile.avatar))
+        }
+    }
+}
+
+/// The time by which the list is ordered.
+fn active_at(head: &Head, own: &UserConversation) -> LogTime {
+    head.said_at.max(own.since)
 }
 
 /// One page of the list. It is sorted on each query: a user's conversations are few compared with
@@ -168,7 +224,7 @@ fn list(
         .into_iter()
         .filter_map(|(conversation, own)| {
             let head: Head = reader.read(&key::head(&conversation))?;
-            let (pinned, at) = (own.settings.pinned, head.said_at.max(own.since));
+            let (pinned, at) = (own.settings.pinned, active_at(&head, &own));
             let place = ListCursor { pinned, at, conversation, latest: LogTime(0) };
             is_listed(&head, &own).then_some(place)
         })
@@ -222,9 +278,9 @@ fn mentions(
     reader: &Reader<'_>,
     user: &UserId,
     conversation: &ConversationId,
-) -> Result<Vec<Sequence>, Reject> {
-    let member: Option<Member> = reader.read(&key::member(conversation, user));
-    let member = member.ok_or(Reject::ConversationNotFound)?;
+    member: &Member,
+    limit: usize,
+) -> Vec<Sequence> {
     let from = member.visible_from.max(member.read.next());
     let mut found = Vec::new();
     for whom in [Some(user), None] {
@@ -239,14 +295,13 @@ fn mentions(
     }
     found.sort_unstable();
     found.dedup();
-    found.retain(|seq| {
+    let stands = |seq: &Sequence| {
         let message: Option<Message> = reader.read(&key::message(conversation, *seq));
         message.is_some_and(|message| {
             let is_ignored = |sender: &UserId| sender == user || reader.has_blocked(user, sender);
             matches!(message.body, Body::Content(_))
                 && !message.sender.as_ref().is_some_and(is_ignored)
         })
-    });
-    found.truncate(PAGE_MAX);
-    Ok(found)
+    };
+    found.into_iter().filter(stands).take(limit).collect()
 }

@@ -8,12 +8,12 @@ use proto::{
         Answer, ConversationId, Head, Member, Message, QueryKind, Reject, Sequence,
         UserConversation, UserId,
         limit::{EDITS_MAX, PAGE_MAX, PINS_MAX, RECEIPT_MEMBERS_MAX},
-        query::{CursorView, HistoryPage, Page, PageOf, Receipts},
+        query::{CursorView, HistoryPage, Page, PageOf, Receipts, RevisionPage},
     },
     store::{Direction, ScanControl, after_prefix},
 };
 
-use super::{Reader, conversation::first_visible};
+use super::{Reader, conversation::first_visible, details};
 use crate::{
     key::{self, Key, Rest, table},
     tx,
@@ -23,7 +23,14 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
     match ask {
         QueryKind::History { conversation, from, direction, limit } => {
             let sight = VisibleRange::new(reader, conversation)?;
-            Ok(Answer::History(sight.history(*from, *direction, *limit)))
+            Ok(Answer::History(sight.history(None, *from, *direction, *limit)))
+        }
+        QueryKind::Replies { conversation, root, from, direction, limit } => {
+            let sight = VisibleRange::new(reader, conversation)?;
+            let thread = reader.read(&key::thread(conversation, *root));
+            let message = reader.read(&key::message(conversation, *root));
+            crate::thread::check_root(thread.as_ref(), message.as_ref(), *root, sight.first)?;
+            Ok(Answer::History(sight.history(Some(*root), *from, *direction, *limit)))
         }
         QueryKind::Revisions { conversation, after, limit } => {
             let sight = VisibleRange::new(reader, conversation)?;
@@ -31,7 +38,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
         }
         QueryKind::Message(conversation, seq) => {
             let sight = VisibleRange::new(reader, conversation)?;
-            sight.message(*seq).map(Box::new).map(Answer::Message)
+            Ok(Answer::Message(Box::new(sight.detailed(sight.message(*seq)?))))
         }
         QueryKind::Edits(conversation, seq) => {
             let sight = VisibleRange::new(reader, conversation)?;
@@ -105,25 +112,65 @@ impl<'a> VisibleRange<'a> {
         hidden
     }
 
-    fn history(&self, from: Sequence, direction: Direction, limit: usize) -> HistoryPage {
+    /// A page of all messages, or of the replies in the thread of `root`.
+    fn history(
+        &self,
+        root: Option<Sequence>,
+        from: Sequence,
+        direction: Direction,
+        limit: usize,
+    ) -> HistoryPage {
         let head = self.head.head;
         let (from, to) = match direction {
             Direction::Up => (from.max(self.first), head),
             Direction::Down if from == Sequence(0) => (self.first, head),
             Direction::Down => (self.first, from.min(head)),
         };
-        let mut messages = self.range((from, to), direction, limit.clamp(1, PAGE_MAX));
-        let last = messages.last().map(|message| message.seq);
-        let next = last.and_then(|last| match direction {
-            Direction::Up => (last < to).then_some(last.next()),
-            Direction::Down => (last > from).then_some(last.previous()),
+        let limit = limit.clamp(1, PAGE_MAX);
+        let mut messages = match root {
+            None => self.range((from, to), direction, limit + 1),
+            Some(root) => self.replies(root, (from, to), direction, limit + 1),
+        };
+        let has_more = messages.len() > limit;
+        messages.truncate(limit);
+        let next = messages.last().filter(|_| has_more).map(|last| match direction {
+            Direction::Up => last.seq.next(),
+            Direction::Down => last.seq.previous(),
         });
+
         let bounds = messages.first().zip(messages.last()).map(|(a, b)| (a.seq, b.seq));
         if let Some((a, b)) = bounds {
             let hidden = self.hidden(a.min(b), a.max(b));
             messages.retain(|message| !hidden.contains(&message.seq));
         }
+        let messages = messages.into_iter().map(|message| self.detailed(message)).collect();
         HistoryPage { messages, first: self.first, head, revision: self.head.revision, next }
+    }
+
+    fn detailed(&self, mut message: Message) -> Message {
+        details::add(self.reader.view, self.reader.viewer, self.conversation, &mut message);
+        message
+    }
+
+    /// The replies in a thread between two sequence numbers, both included.
+    fn replies(
+        &self,
+        root: Sequence,
+        (from, to): (Sequence, Sequence),
+        direction: Direction,
+        limit: usize,
+    ) -> Vec<Message> {
+        let prefix = key::in_thread(table::REPLY, self.conversation, root).bytes();
+        let start = key::reply(self.conversation, root, from).into_bytes();
+        let end = key::reply(self.conversation, root, to.next()).into_bytes();
+        let mut seqs = Vec::new();
+        self.reader.view.scan(&start, &end, direction, &mut |key, _| {
+            seqs.extend(Rest::of(key, &prefix).sequence());
+            if seqs.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
+        });
+
+        let read = |seq| self.reader.read(&key::message(self.conversation, seq));
+        seqs.into_iter().filter_map(read).collect()
     }
 
     /// Messages between two sequence numbers, both included.
@@ -141,6 +188,11 @@ impl<'a> VisibleRange<'a> {
             if messages.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
         });
         messages
+    }
+
+    /// The first message that the viewer can see, and the conversation's head.
+    pub(super) const fn bounds(&self) -> (Sequence, &Head) {
+        (self.first, &self.head)
     }
 
     /// Visits messages from there down (0: from the last), until it has seen enough.
@@ -168,7 +220,7 @@ impl<'a> VisibleRange<'a> {
         found.ok_or(Reject::MessageNotFound { seq })
     }
 
-    fn revisions(&self, after: u64, limit: usize) -> Page<u64, Message> {
+    fn revisions(&self, after: u64, limit: usize) -> RevisionPage {
         let limit = limit.clamp(1, PAGE_MAX);
         let prefix = key::of_conversation(table::REVISION, self.conversation);
         let start = key::revision(self.conversation, after.saturating_add(1)).into_bytes();
@@ -183,11 +235,16 @@ impl<'a> VisibleRange<'a> {
             found.extend(revision.map(|revision| (revision, tx::decode(value))));
             ScanControl::Continue
         });
-        let rows = found
-            .into_iter()
-            .filter_map(|(revision, seq)| self.message(seq).ok().map(|found| (revision, found)))
-            .collect();
-        Page { rows, more }
+
+        // The page ends where the scan did, whether or not the viewer sees that message.
+        let last = found.last().filter(|_| more);
+        let revision = last.map_or(self.head.revision, |(revision, _)| *revision);
+        let visible = found.into_iter().filter_map(|(_, seq)| self.message(seq).ok());
+        RevisionPage {
+            messages: visible.map(|message| self.detailed(message)).collect(),
+            revision,
+            more,
+        }
     }
 
     fn reactions(

@@ -2,11 +2,13 @@
 
 mod account;
 pub(crate) mod conversation;
+pub(crate) mod details;
 mod group;
 mod history;
 mod relation;
 pub(crate) mod search;
 mod sync;
+mod thread;
 
 use alloc::vec::Vec;
 
@@ -24,7 +26,7 @@ use serde::de::DeserializeOwned;
 use crate::{
     expiry,
     key::{self, Rest},
-    tx,
+    scheduled, tx,
 };
 
 /// Answers a query. `at` is the time now, as far as it is known; only what ends by itself depends
@@ -70,8 +72,22 @@ pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reje
         | QueryKind::Unread(_)
         | QueryKind::Mentions(..) => conversation::answer(&reader, &query.kind),
         QueryKind::Sync(from) => sync::answer(&reader, from),
-        QueryKind::Search(search) => search::answer(&reader, search),
+        QueryKind::Search(search) => {
+            let mut answer = search::answer(&reader, search)?;
+            if let Answer::Found(found) = &mut answer {
+                for (conversation, message) in &mut found.messages {
+                    details::add(view, Some(&search.user), conversation, message);
+                }
+            }
+            Ok(answer)
+        }
+        QueryKind::Thread(..) | QueryKind::Threads(..) => thread::answer(&reader, &query.kind),
+        QueryKind::Scheduled(user) => {
+            reader.only(user)?;
+            Ok(Answer::Scheduled(scheduled::list(view, user)))
+        }
         QueryKind::History { .. }
+        | QueryKind::Replies { .. }
         | QueryKind::Revisions { .. }
         | QueryKind::Message(..)
         | QueryKind::Edits(..)

@@ -1,19 +1,23 @@
 //! Incremental device sync: the user's changed entities and updated conversations.
 
-use alloc::{boxed::Box, vec::Vec};
+use alloc::{
+    boxed::Box,
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
 
 use proto::{
     im::{
-        Answer, ConversationId, Entity, Head, Reject, UserId, UserSeq,
+        Answer, ConversationId, Entity, Reject, UserConversation, UserId, UserSeq,
         conversation::ChangeHead,
-        limit::PAGE_MAX,
+        limit::{CONVERSATIONS_MAX, FRIENDS_MAX, PAGE_MAX},
         query::{HeadCursor, SyncAnswer, SyncFrom, Value},
     },
     store::{Direction, ScanControl, after_prefix},
     time::LogTime,
 };
 
-use super::{Reader, account, conversation, relation};
+use super::{Reader, account, conversation, relation, thread::VisibleThreads};
 use crate::{
     key::{self, Rest, table},
     tx,
@@ -21,6 +25,10 @@ use crate::{
 
 pub(super) fn answer(reader: &Reader<'_>, from: &SyncFrom) -> Result<Answer, Reject> {
     reader.only(&from.user)?;
+    if from.from_now {
+        return Ok(Answer::Sync(Box::new(present(reader, from))));
+    }
+
     let limit = from.limit.clamp(1, PAGE_MAX);
     let mut answer = SyncAnswer::default();
     changes(reader, from, limit, &mut answer);
@@ -61,35 +69,100 @@ fn changes(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut Sync
     answer.changes = found.into_iter().map(with_value).collect();
 }
 
-/// Conversations that moved since the device looked last. They are found by the user's list, so
-/// that a message writes nothing for those who get it.
-fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAnswer) {
-    let mut moved: Vec<(LogTime, ConversationId)> = conversation::own_rows(reader, &from.user)
-        .into_iter()
-        .filter_map(|(conversation, own)| {
-            let head: Head = reader.read(&key::head(&conversation))?;
-            let at = head.at.max(own.since);
-            let known = &from.heads;
-            let is_news = at > known.at
-                || (at == known.at && known.after.as_ref().is_none_or(|id| conversation > *id));
-            is_news.then_some((at, conversation))
-        })
-        .collect();
-    moved.sort();
-    let more = moved.len() > limit;
-    moved.truncate(limit);
-    answer.more |= more;
-    answer.next_heads = match moved.last() {
-        None => HeadCursor { at: from.heads.at, after: None },
-        // All are known; others that move within the same millisecond are returned next time, these
-        // perhaps once more.
-        Some((at, _)) if !more => HeadCursor { at: *at, after: None },
-        Some((at, conversation)) => HeadCursor { at: *at, after: Some(conversation.clone()) },
+/// What the cursor `heads` passes over. A profile stands under the id of the private conversation
+/// with its owner, whether or not that exists.
+#[derive(Clone, Copy, Default)]
+struct Moved {
+    conversation: bool,
+    profile: bool,
+}
+
+/// What moved since the device looked last, in the order of the cursor. It is found by the user's
+/// lists, so that a message or a new profile writes nothing for those who get it.
+fn moved(reader: &Reader<'_>, from: &SyncFrom) -> BTreeMap<(LogTime, ConversationId), Moved> {
+    let user = &from.user;
+    let known = &from.heads;
+    let is_news = |at: LogTime, conversation: &ConversationId| {
+        at > known.at || (at == known.at && known.after.as_ref().is_none_or(|id| conversation > id))
     };
-    let views = moved
-        .iter()
-        .filter_map(|(_, conversation)| conversation::view(reader, &from.user, conversation));
-    answer.heads = views.collect();
+
+    let own = conversation::own_rows(reader, user);
+    let mut moved: BTreeMap<_, Moved> = BTreeMap::new();
+    let mut peers_at = BTreeMap::new();
+    if from.peers {
+        let prefix = key::of_user(table::PEER_MOVED, user);
+        let most = CONVERSATIONS_MAX as usize;
+        peers_at
+            .extend(tx::rows::<LogTime, _>(reader.view, &prefix, most, |rest| rest.conversation()));
+        for (conversation, at) in profile_changes(reader, user, &own) {
+            if is_news(at, &conversation) {
+                moved.entry((at, conversation.clone())).or_default().profile = true;
+            }
+            let latest = peers_at.entry(conversation).or_default();
+            *latest = at.max(*latest);
+        }
+    }
+
+    for (conversation, own) in own {
+        let Some(head) = reader.read(&key::head(&conversation)) else { continue };
+        let at =
+            head.at.max(own.since).max(peers_at.get(&conversation).copied().unwrap_or_default());
+        if is_news(at, &conversation) {
+            moved.entry((at, conversation)).or_default().conversation = true;
+        }
+    }
+    moved
+}
+
+/// When the profiles of a user's friends and private peers last changed, for those that ever did.
+fn profile_changes(
+    reader: &Reader<'_>,
+    user: &UserId,
+    own: &[(ConversationId, UserConversation)],
+) -> Vec<(ConversationId, LogTime)> {
+    let friends = key::of_user(table::FRIEND, user);
+    let friends = tx::keys(reader.view, &friends, FRIENDS_MAX as usize, |rest| rest.user());
+    let peers = own.iter().filter_map(|(conversation, _)| conversation.pair()?.other(user));
+    let others: BTreeSet<&UserId> = peers.chain(&friends).collect();
+
+    let change = |other| {
+        let at = reader.read(&key::profile_changed(other))?;
+        Some((ConversationId::between(user, other).ok()?, at))
+    };
+    others.into_iter().filter_map(change).collect()
+}
+
+/// One page of the conversations and profiles that moved.
+fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAnswer) {
+    let moved = moved(reader, from);
+    let more = moved.len() > limit;
+    answer.more |= more;
+    answer.next_heads = HeadCursor { at: from.heads.at, after: None };
+
+    for ((at, id), moved) in moved.into_iter().take(limit) {
+        if moved.conversation {
+            answer.heads.extend(conversation::view(reader, &from.user, &id));
+        }
+        if let Some(peer) =
+            id.pair().and_then(|pair| pair.other(&from.user)).filter(|_| moved.profile)
+        {
+            let as_user = Reader { viewer: Some(&from.user), ..*reader };
+            answer.profiles.extend(account::shown(&as_user, peer));
+        }
+        // On the last page all are known; others that move within the same millisecond are returned
+        // next time, these perhaps once more.
+        answer.next_heads = HeadCursor { at, after: more.then_some(id) };
+    }
+}
+
+/// The position from which a device misses nothing that is applied later. It is taken from the
+/// rows, since this node's clock may be ahead of the entries that it has yet to apply.
+fn present(reader: &Reader<'_>, from: &SyncFrom) -> SyncAnswer {
+    let log: ChangeHead = reader.read(&key::change_head(&from.user)).unwrap_or_default();
+    let from_start = SyncFrom { heads: HeadCursor::default(), ..from.clone() };
+    let at = moved(reader, &from_start).pop_last().map(|((at, _), _)| at).unwrap_or_default();
+    let next_heads = HeadCursor { at, after: None };
+    SyncAnswer { reset: true, next: log.head, next_heads, ..SyncAnswer::default() }
 }
 
 /// The present value of a thing.
@@ -123,6 +196,11 @@ fn value(reader: &Reader<'_>, user: &UserId, entity: &Entity) -> Value {
         Entity::JoinRequest(group) => {
             reader.read(&key::join_request(group, user)).map(Box::new).map(Value::JoinRequest)
         }
+        Entity::Thread(id, root) => {
+            let thread = VisibleThreads::read(reader, user, id).and_then(|all| all.view(*root));
+            thread.ok().map(Box::new).map(Value::Thread)
+        }
+        Entity::Scheduled => Some(Value::There),
     };
     found.unwrap_or(Value::Gone)
 }

@@ -56,7 +56,12 @@ impl<'a> Reporter<'a, '_> {
     fn event(&mut self, event: &Event) {
         match event {
             Event::Message { conversation, message } if message.sender.is_some() => {
-                self.add(Kind::MessageSent, conversation, Some(message.seq), json!({}));
+                // Housekeeping sends scheduled messages, and acts for no user.
+                let fields = match self.action() {
+                    Action::Expire { .. } => json!({ "user": message.sender, "scheduled": true }),
+                    _ => json!({}),
+                };
+                self.add(Kind::MessageSent, conversation, Some(message.seq), fields);
             }
             Event::MessageChanged { conversation, message } => self.revised(conversation, message),
             Event::Receipt { conversation, read, delivered, .. } => {
@@ -99,9 +104,8 @@ impl<'a> Reporter<'a, '_> {
 
     fn receipt(&mut self, conversation: &ConversationId, read: Sequence, delivered: Sequence) {
         let (kind, seq) = match self.action() {
-            Action::Conversation { action: ConversationAction::Delivered { .. }, .. } => {
-                (Kind::MessagesDelivered, delivered)
-            }
+            Action::Conversation { action: ConversationAction::Delivered { .. }, .. }
+            | Action::DeliveredMany(_) => (Kind::MessagesDelivered, delivered),
             _ => (Kind::MessagesRead, read),
         };
         self.add(kind, conversation, None, json!({ "seq": seq.0.to_string() }));

@@ -14,6 +14,7 @@ mod profiles;
 mod references;
 mod rows;
 mod scan;
+mod scheduled;
 #[cfg(test)]
 mod tests;
 
@@ -107,6 +108,8 @@ impl Domain for Files {
         references::follow(tx, change);
         if tx.level >= Level::STORE {
             profiles::follow(tx, change);
+            // After `references`: a message that was just sent holds its files already.
+            scheduled::follow(tx, change);
         }
     }
 

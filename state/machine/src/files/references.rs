@@ -213,7 +213,7 @@ fn is_deleted(tx: &Transaction<'_>, user: &UserId) -> bool {
 }
 
 /// What may be the ids of a message's files.
-fn named_by(level: Level, content: &Content, options: &MessageOptions) -> Vec<FileId> {
+pub(super) fn named_by(level: Level, content: &Content, options: &MessageOptions) -> Vec<FileId> {
     let mut named: Vec<FileId> = named_in(content).into_iter().flatten().collect();
     if level < Level::STORE {
         return named;

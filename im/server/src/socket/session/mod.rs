@@ -334,7 +334,7 @@ impl ChatConnection {
         let ClientLimits { frames, sends, pulls, refused } = &mut self.rates;
         frames.take(now, limits.frames_per_second, limits.frames_burst).map_err(limited)?;
         match body {
-            Some(Body::Send(_)) => {
+            Some(Body::Send(_) | Body::Schedule(_)) => {
                 sends.take(now, limits.sends_per_second, limits.sends_burst).map_err(limited)?;
             }
             Some(
@@ -342,6 +342,8 @@ impl ChatConnection {
                 | Body::Sync(_)
                 | Body::RevisionsGet(_)
                 | Body::ConversationList(_)
+                | Body::ThreadList(_)
+                | Body::ScheduledList(_)
                 | Body::Search(_),
             ) => {
                 pulls.take(now, limits.pulls_per_second, limits.pulls_burst).map_err(limited)?;

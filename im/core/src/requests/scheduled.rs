@@ -1,0 +1,43 @@
+//! Requests about scheduled messages, and these in wire form.
+
+use platform_http::Error;
+use proto::im::{Action, QueryKind, command::ScheduledMessage};
+
+use super::{ChatRequest, Read, RequestActor, content, parse, text, time};
+use crate::wire::pb::{self, client_frame::Body};
+
+pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
+    Ok(match body {
+        Body::Schedule(pb::Schedule { send, at }) => {
+            let send = send.ok_or_else(|| Error::field("send", "this is missing"))?;
+            let send = Box::new(parse::read_send(send, asker)?);
+            // A forgotten time would send the message at once.
+            if at == 0 {
+                return Err(Error::field("at", "this is missing"));
+            }
+            ChatRequest::change(Action::Schedule { send, at: time::timestamp("at", at)? })
+        }
+        Body::ScheduledList(_) => ChatRequest::query(QueryKind::Scheduled(asker.user.clone())),
+        Body::ScheduledCancel(cancel) => {
+            ChatRequest::change(Action::CancelScheduled(text::key("cmid", &cancel.cmid)?))
+        }
+        _ => return Err(Error::Unsupported("this request")),
+    })
+}
+
+pub(super) fn write(scheduled: &ScheduledMessage) -> pb::ScheduledMessage {
+    let send = &scheduled.send;
+    let failure = scheduled.failure.as_ref().map(|reject| pb::ScheduleFailure {
+        code: reject.code().number().into(),
+        name: reject.code().name().to_owned(),
+        message: reject.to_string(),
+    });
+    pb::ScheduledMessage {
+        conversation: send.conversation.to_string(),
+        cmid: send.key.0.to_vec().into(),
+        at: scheduled.at.0,
+        content: Some(content::write(&send.content)),
+        options: content::write_options(&send.options),
+        failure,
+    }
+}

@@ -1,0 +1,159 @@
+//! The index's folder: opening, commits and merges. Each call has finished its work when it returns.
+
+use std::{fs, io, path::Path, sync::Arc};
+
+use proto::time::LogTime;
+use tantivy::{
+    IndexSettings, IndexWriter, SegmentMeta,
+    directory::MmapDirectory,
+    index::SegmentId,
+    indexer::{IndexWriterOptions, LogMergePolicy, MergePolicy, NoMergePolicy, UserOperation},
+};
+
+use crate::{
+    schema::{self, IdHasher},
+    snapshot::Snapshot,
+    terms::TermTokenizer,
+    update::{RemovalQuery, Update},
+};
+
+/// Raise it when terms, folding or the schema change: nodes then rebuild their indexes.
+const FORMAT: u32 = 1;
+/// So many segments of about one size are merged.
+const MERGE_SEGMENTS: usize = 8;
+/// A segment with more messages is merged no further, so that erasing one rewrites little.
+const MERGE_MESSAGES_MAX: usize = 64_000;
+/// Segments with up to so many messages count as of one size.
+const SMALL_SEGMENT_MESSAGES: u32 = 500;
+
+pub(crate) struct IndexFiles {
+    index: tantivy::Index,
+    pub(crate) hasher: IdHasher,
+    /// The files have every change that is earlier.
+    pub(crate) complete_before: LogTime,
+}
+
+impl IndexFiles {
+    /// Opens a folder and verifies its checksums, or makes an empty index where there is none.
+    pub(crate) fn open(dir: &Path, new_salt: u64) -> tantivy::Result<Self> {
+        if !dir.try_exists()? {
+            return Self::create(dir, IdHasher { salt: new_salt });
+        }
+
+        let index = tantivy::Index::open_in_dir(dir)?;
+        let Some(label) = index.load_metas()?.payload else {
+            // The node stopped before the first commit.
+            fs::remove_dir_all(dir)?;
+            return Self::create(dir, IdHasher { salt: new_salt });
+        };
+        let (hasher, complete_before) =
+            parse_label(&label).ok_or_else(|| io::Error::other("it has another format"))?;
+        if let Some(file) = index.validate_checksum()?.into_iter().min() {
+            return Err(io::Error::other(format!("{} is damaged", file.display())).into());
+        }
+        index.tokenizers().register(schema::TOKENIZER, TermTokenizer::default());
+        Ok(Self { index, hasher, complete_before })
+    }
+
+    fn create(dir: &Path, hasher: IdHasher) -> tantivy::Result<Self> {
+        fs::create_dir(dir)?;
+        let settings =
+            IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
+        let index = tantivy::Index::create(MmapDirectory::open(dir)?, schema::schema(), settings)?;
+        index.tokenizers().register(schema::TOKENIZER, TermTokenizer::default());
+        Ok(Self { index, hasher, complete_before: LogTime(0) })
+    }
+
+    pub(crate) fn snapshot(&self) -> tantivy::Result<Snapshot> {
+        Snapshot::open(&self.index, self.hasher)
+    }
+
+    /// Makes an update durable, and merges segments where there are many.
+    pub(crate) fn commit(
+        &mut self,
+        update: Update,
+        complete_before: LogTime,
+    ) -> tantivy::Result<()> {
+        let mut writer = self.writer()?;
+        if !update.removed.is_empty() {
+            writer.delete_query(Box::new(RemovalQuery(Arc::new(update.removed))))?;
+        }
+        // As one group, so that tantivy's thread is woken once.
+        writer.run(update.added.into_iter().map(UserOperation::Add))?;
+
+        let mut commit = writer.prepare_commit()?;
+        commit.set_payload(&label(self.hasher, complete_before));
+        commit.commit()?;
+        self.complete_before = complete_before;
+
+        let merges = merge_policy().compute_merge_candidates(&self.segments()?);
+        for merge in merges {
+            writer.merge(&merge.0).wait()?;
+        }
+        close(writer)
+    }
+
+    /// The segments that still have the terms of removed documents.
+    pub(crate) fn segments_to_erase(&self) -> tantivy::Result<Vec<SegmentId>> {
+        let segments = self.segments()?.into_iter();
+        Ok(segments.filter(SegmentMeta::has_deletes).map(|segment| segment.id()).collect())
+    }
+
+    /// Writes a segment again without its removed documents, unless a merge has done so.
+    pub(crate) fn erase(&self, segment: SegmentId) -> tantivy::Result<()> {
+        let mut writer = self.writer()?;
+        if self.segments_to_erase()?.contains(&segment) {
+            writer.merge(&[segment]).wait()?;
+        }
+        close(writer)
+    }
+
+    fn segments(&self) -> tantivy::Result<Vec<SegmentMeta>> {
+        self.index.searchable_segment_metas()
+    }
+
+    /// A writer has threads and buffers, so there is one only while there is work.
+    fn writer(&self) -> tantivy::Result<IndexWriter> {
+        let options = IndexWriterOptions::builder().num_worker_threads(1).num_merge_threads(1);
+        let writer = self.index.writer_with_options(options.build())?;
+        writer.set_merge_policy(Box::new(NoMergePolicy));
+        Ok(writer)
+    }
+}
+
+/// Deletes the files that the last commit does not name.
+fn close(writer: IndexWriter) -> tantivy::Result<()> {
+    let collected = writer.garbage_collect_files().wait()?;
+    if let Some(file) = collected.failed_to_delete_files.first() {
+        return Err(io::Error::other(format!("{} cannot be deleted", file.display())).into());
+    }
+    writer.wait_merging_threads()
+}
+
+fn merge_policy() -> LogMergePolicy {
+    let mut policy = LogMergePolicy::default();
+    policy.set_min_num_segments(MERGE_SEGMENTS);
+    policy.set_level_log_size(MERGE_SEGMENTS.ilog2().into());
+    policy.set_min_layer_size(SMALL_SEGMENT_MESSAGES);
+    policy.set_max_docs_before_merge(MERGE_MESSAGES_MAX);
+    policy
+}
+
+/// What a commit says of itself. Folding depends on the version of Unicode.
+fn label(hasher: IdHasher, complete_before: LogTime) -> String {
+    let (unicode, ..) = char::UNICODE_VERSION;
+    format!("{} {} format {FORMAT}.{unicode}.{}", hasher.salt, complete_before.0, hasher.probe())
+}
+
+/// `None` unless this program would write the same label.
+fn parse_label(text: &str) -> Option<(IdHasher, LogTime)> {
+    let mut numbers = text.split(' ').map(str::parse::<u64>);
+    let hasher = IdHasher { salt: numbers.next()?.ok()? };
+    let complete_before = LogTime(numbers.next()?.ok()?);
+    (text == label(hasher, complete_before)).then_some((hasher, complete_before))
+}
+
+/// The size of the files in a folder.
+pub(crate) fn folder_bytes(dir: &Path) -> io::Result<u64> {
+    fs::read_dir(dir)?.map(|file| Ok(file?.metadata()?.len())).sum()
+}

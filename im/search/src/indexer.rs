@@ -1,0 +1,320 @@
+//! The thread that writes the index. It sleeps without a timer while no change waits.
+
+use std::{
+    fs, io,
+    panic::{AssertUnwindSafe, catch_unwind},
+    path::PathBuf,
+    sync::Arc,
+    thread::{self, JoinHandle},
+    time::{Duration, Instant},
+};
+
+use proto::{store::View, time::LogTime};
+use state_chat::ChatRows;
+
+use crate::{
+    catch_up, clock,
+    feed::{BATCH_BYTES, Shared, State},
+    files::{self, IndexFiles},
+    snapshot::Snapshot,
+    update::Update,
+};
+
+/// How long a node lets removed text stay in the files. Erasing rewrites each segment that has
+/// some, so it is done for many messages at once.
+pub const ERASE_WITHIN: Duration = Duration::from_mins(10);
+/// The index leaves so much of the disk to the log, without which the node would stop.
+const FREE_BYTES_MIN: u64 = 256 << 20;
+/// The back-off after the second failure in a row. It doubles with each further one.
+const BACK_OFF_MIN: Duration = Duration::from_secs(5);
+const BACK_OFF_MAX: Duration = Duration::from_hours(1);
+
+/// What the indexer needs of its node.
+pub trait Host: Send + 'static {
+    /// Shows the rows, unless the node is stopping. Commands wait meanwhile.
+    fn read(&self, look: &mut dyn FnMut(&dyn View));
+
+    /// Bytes that are free on the index's disk.
+    fn free_bytes(&self) -> u64;
+}
+
+/// Where and how the index is kept.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// Its folder, in one that exists. The indexer deletes it to rebuild it.
+    pub dir: PathBuf,
+    /// A random number, for a new index.
+    pub salt: u64,
+    /// How long a change waits at most, until it is written and what it removed is erased.
+    pub erase_within: Duration,
+}
+
+/// The running thread.
+pub struct Indexer {
+    shared: Arc<Shared>,
+    thread: JoinHandle<()>,
+}
+
+impl Indexer {
+    pub(crate) fn start(
+        shared: Arc<Shared>,
+        settings: Settings,
+        host: Box<dyn Host>,
+    ) -> io::Result<Self> {
+        let thread = thread::Builder::new().name("search-index".into()).spawn({
+            let shared = Arc::clone(&shared);
+            move || supervise(&shared, &settings, &*host)
+        })?;
+        Ok(Self { shared, thread })
+    }
+
+    /// Writes the changes that wait, and ends the thread. Blocks.
+    pub fn stop(self) {
+        self.shared.state.lock().is_stopping = true;
+        self.shared.changed.notify_one();
+        // The thread catches the panics of its work.
+        let _panicked = self.thread.join();
+    }
+}
+
+/// Why the indexer does not go on.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Interruption {
+    #[error("the node is stopping")]
+    Stopping,
+    #[error("less than {} MiB of the disk are free", FREE_BYTES_MIN >> 20)]
+    DiskFull,
+    #[error("its files are damaged")]
+    Damaged,
+    #[error(transparent)]
+    Index(#[from] tantivy::TantivyError),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+/// Answers every failure alike: the folder is deleted, which also frees the disk and erases what
+/// is due, and the index is built again.
+fn supervise(shared: &Shared, settings: &Settings, host: &dyn Host) {
+    let mut back_off = Duration::ZERO;
+    loop {
+        let started_at = clock::now();
+        let work = || Writer::open(shared, settings, host)?.run();
+        let outcome = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Interruption::Damaged));
+        close(shared);
+        let error = match outcome {
+            Ok(()) | Err(Interruption::Stopping) => return,
+            Err(error) => error,
+        };
+
+        if clock::now() > started_at + BACK_OFF_MAX {
+            back_off = Duration::ZERO;
+        }
+        metrics::counter!("stoa_im_search_index_failures_total").increment(1);
+        tracing::warn!(%error, after_s = back_off.as_secs(), "the search index will be rebuilt");
+        if let Err(error) = fs::remove_dir_all(&settings.dir)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            tracing::error!(%error, "the search index cannot be deleted");
+        }
+
+        let mut state = shared.state.lock();
+        shared.changed.wait_while_for(&mut state, |state| !state.is_stopping, back_off);
+        if state.is_stopping {
+            return;
+        }
+        back_off = (back_off * 2).clamp(BACK_OFF_MIN, BACK_OFF_MAX);
+    }
+}
+
+/// Lets searches scan, and the feed drop its changes.
+fn close(shared: &Shared) {
+    let mut state = shared.state.lock();
+    state.set_complete(false);
+    state.is_damaged = false;
+    state.pending_bytes = 0;
+    state.unerased_since = None;
+    let dropped = (state.snapshot.take(), std::mem::take(&mut state.pending));
+    drop(state);
+    drop(dropped);
+    report_size(0, 0);
+}
+
+fn report_size(messages: u64, bytes: u64) {
+    metrics::gauge!("stoa_im_search_index_messages").set(messages as f64);
+    metrics::gauge!("stoa_im_search_index_bytes").set(bytes as f64);
+}
+
+/// The open index, and the work on it.
+pub(crate) struct Writer<'a> {
+    shared: &'a Shared,
+    settings: &'a Settings,
+    host: &'a dyn Host,
+    files: IndexFiles,
+    pub(crate) snapshot: Arc<Snapshot>,
+    /// The time from which it is catching up, if it is.
+    catching_up_since: Option<LogTime>,
+}
+
+impl<'a> Writer<'a> {
+    fn open(
+        shared: &'a Shared,
+        settings: &'a Settings,
+        host: &'a dyn Host,
+    ) -> Result<Self, Interruption> {
+        shared.state.lock().set_complete(false);
+        check_room(host)?;
+        let files = IndexFiles::open(&settings.dir, settings.salt)?;
+        let snapshot = Arc::new(files.snapshot()?);
+
+        let mut state = shared.state.lock();
+        state.snapshot = Some(Arc::clone(&snapshot));
+        state.miss_since(files.complete_before);
+        drop(state);
+        Ok(Self { shared, settings, host, files, snapshot, catching_up_since: None })
+    }
+
+    fn run(mut self) -> Result<(), Interruption> {
+        loop {
+            let mut state = self.shared.state.lock();
+            while !self.has_work(&state) {
+                match self.erase_at(&state) {
+                    Some(at) => _ = self.shared.changed.wait_until(&mut state, at),
+                    None => self.shared.changed.wait(&mut state),
+                }
+            }
+
+            if state.is_damaged {
+                return Err(Interruption::Damaged);
+            }
+            if state.is_stopping {
+                drop(state);
+                return self.write_pending();
+            }
+            self.catching_up_since = state.missed_since.take();
+            drop(state);
+            match self.catching_up_since {
+                Some(since) => self.catch_up(since)?,
+                None => self.do_due_work()?,
+            }
+        }
+    }
+
+    fn erase_at(&self, state: &State) -> Option<Instant> {
+        state.unerased_since.map(|since| since + self.settings.erase_within)
+    }
+
+    fn is_time_to_erase(&self, state: &State) -> bool {
+        self.erase_at(state).is_some_and(|at| at <= clock::now())
+    }
+
+    fn has_work(&self, state: &State) -> bool {
+        state.pending_bytes >= BATCH_BYTES
+            || state.missed_since.is_some()
+            || state.is_damaged
+            || state.is_stopping
+            || self.is_time_to_erase(state)
+    }
+
+    /// Whether [`Self::do_due_work`] has any. Long work asks often, and so ends when the node stops.
+    pub(crate) fn is_due(&self) -> Result<bool, Interruption> {
+        let state = self.shared.state.lock();
+        if state.is_stopping {
+            return Err(Interruption::Stopping);
+        }
+        Ok(state.pending_bytes >= BATCH_BYTES || self.is_time_to_erase(&state))
+    }
+
+    pub(crate) fn do_due_work(&mut self) -> Result<(), Interruption> {
+        let mut state = self.shared.state.lock();
+        let is_time_to_erase = self.is_time_to_erase(&state);
+        if is_time_to_erase {
+            state.unerased_since = None;
+        }
+        drop(state);
+
+        if is_time_to_erase || self.is_due()? {
+            self.write_pending()?;
+        }
+        if is_time_to_erase { self.erase() } else { Ok(()) }
+    }
+
+    fn catch_up(&mut self, since: LogTime) -> Result<(), Interruption> {
+        // Changes from before the gap must not overwrite what the rows say.
+        self.write_pending()?;
+        catch_up::run(self, since)?;
+        self.catching_up_since = None;
+        self.commit_pending()?;
+
+        let mut state = self.shared.state.lock();
+        let is_complete = state.missed_since.is_none() && !state.is_damaged;
+        state.set_complete(is_complete);
+        drop(state);
+        tracing::debug!(messages = self.snapshot.messages(), "the search index has caught up");
+        self.erase()
+    }
+
+    fn erase(&mut self) -> Result<(), Interruption> {
+        for segment in self.files.segments_to_erase()? {
+            check_room(self.host)?;
+            self.files.erase(segment)?;
+            self.publish(0, 0)?;
+            if self.is_due()? {
+                self.write_pending()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn write_pending(&mut self) -> Result<(), Interruption> {
+        let is_empty = self.shared.state.lock().pending.is_empty();
+        if is_empty { Ok(()) } else { self.commit_pending() }
+    }
+
+    /// Writes the changes that wait, and records up to which time the files have all.
+    fn commit_pending(&mut self) -> Result<(), Interruption> {
+        let state = self.shared.state.lock();
+        let rounds = state.pending.clone();
+        let bytes = state.pending_bytes;
+        let bounds = [state.visible_at, state.missed_since, self.catching_up_since];
+        drop(state);
+
+        check_room(self.host)?;
+        let complete_before = bounds.into_iter().flatten().min().unwrap_or_default();
+        self.files.commit(Update::of(self.files.hasher, &rounds), complete_before)?;
+        self.publish(rounds.len(), bytes)
+    }
+
+    /// Writes what the comparison with the rows has found.
+    pub(crate) fn write_found(&mut self, update: Update) -> Result<(), Interruption> {
+        if update.bytes == 0 {
+            return Ok(());
+        }
+        check_room(self.host)?;
+        self.files.commit(update, self.catching_up_since.unwrap_or_default())?;
+        self.publish(0, 0)
+    }
+
+    /// Lets searches see the files as they are, in place of the first pending rounds and their bytes.
+    fn publish(&mut self, rounds: usize, bytes: usize) -> Result<(), Interruption> {
+        self.snapshot = Arc::new(self.files.snapshot()?);
+        report_size(self.snapshot.messages(), files::folder_bytes(&self.settings.dir)?);
+
+        let mut state = self.shared.state.lock();
+        let replaced = state.snapshot.replace(Arc::clone(&self.snapshot));
+        let written: Vec<_> = state.pending.drain(..rounds).collect();
+        state.pending_bytes -= bytes;
+        drop(state);
+        drop((replaced, written));
+        Ok(())
+    }
+
+    pub(crate) fn read<T>(&self, look: impl Fn(ChatRows<'_>) -> T) -> Result<T, Interruption> {
+        let mut seen = None;
+        self.host.read(&mut |rows| seen = Some(look(ChatRows(rows))));
+        seen.ok_or(Interruption::Stopping)
+    }
+}
+
+fn check_room(host: &dyn Host) -> Result<(), Interruption> {
+    if host.free_bytes() < FREE_BYTES_MIN { Err(Interruption::DiskFull) } else { Ok(()) }
+}

@@ -1,0 +1,120 @@
+//! The index's files as of one commit, opened for reading.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    io,
+    ops::RangeInclusive,
+    sync::Arc,
+};
+
+use proto::{im::Sequence, time::LogTime};
+use tantivy::{
+    DocId, DocSet, InvertedIndexReader, SegmentReader, TERMINATED, Term,
+    columnar::ColumnValues,
+    schema::{Field, IndexRecordOption},
+};
+
+use crate::schema::{self, IdHasher};
+
+pub(crate) type Column = Arc<dyn ColumnValues<u64>>;
+
+/// Which text a message has: when it was sent, and how often it was edited.
+pub(crate) type TextVersion = (LogTime, u64);
+
+pub(crate) struct Snapshot {
+    pub(crate) hasher: IdHasher,
+    /// The one with the newest message first.
+    pub(crate) segments: Vec<Segment>,
+}
+
+pub(crate) struct Segment {
+    pub(crate) reader: SegmentReader,
+    pub(crate) conversation_terms: Arc<InvertedIndexReader>,
+    pub(crate) conversations: Column,
+    pub(crate) seqs: Column,
+    pub(crate) times: Column,
+    pub(crate) senders: Column,
+    edits: Column,
+}
+
+impl Snapshot {
+    pub(crate) fn open(index: &tantivy::Index, hasher: IdHasher) -> tantivy::Result<Self> {
+        let mut segments = Vec::new();
+        for segment in index.searchable_segments()? {
+            let reader = SegmentReader::open(&segment)?;
+            segments.push(Segment {
+                conversation_terms: reader.inverted_index(schema::CONVERSATION)?,
+                conversations: column(&reader, schema::CONVERSATION)?,
+                seqs: column(&reader, schema::SEQ)?,
+                times: column(&reader, schema::AT)?,
+                senders: column(&reader, schema::SENDER)?,
+                edits: column(&reader, schema::EDITS)?,
+                reader,
+            });
+        }
+        segments.sort_by_key(|segment| Reverse(segment.times.max_value()));
+        Ok(Self { hasher, segments })
+    }
+
+    pub(crate) fn messages(&self) -> u64 {
+        self.segments.iter().map(|segment| u64::from(segment.reader.num_docs())).sum()
+    }
+
+    /// The hashes of all conversations that have documents.
+    pub(crate) fn conversations(&self) -> io::Result<BTreeSet<u64>> {
+        let mut conversations = BTreeSet::new();
+        for segment in &self.segments {
+            let mut terms = segment.conversation_terms.terms().stream()?;
+            while let Some((term, _)) = terms.next() {
+                conversations.extend(term.first_chunk().copied().map(u64::from_be_bytes));
+            }
+        }
+        Ok(conversations)
+    }
+
+    /// Which messages of a range it has. `None`: in several versions.
+    pub(crate) fn versions(
+        &self,
+        conversation: u64,
+        seqs: &RangeInclusive<Sequence>,
+    ) -> io::Result<BTreeMap<Sequence, Option<TextVersion>>> {
+        let mut versions = BTreeMap::new();
+        for segment in &self.segments {
+            each_document(&segment.conversation_terms, conversation, |document| {
+                let seq = Sequence(segment.seqs.get_val(document));
+                if !seqs.contains(&seq) || segment.reader.is_deleted(document) {
+                    return;
+                }
+                let at = LogTime(segment.times.get_val(document));
+                let version = Some((at, segment.edits.get_val(document)));
+                let known = versions.entry(seq).or_insert(version);
+                if *known != version {
+                    *known = None;
+                }
+            })?;
+        }
+        Ok(versions)
+    }
+}
+
+pub(crate) fn column(segment: &SegmentReader, field: Field) -> tantivy::Result<Column> {
+    let name = segment.schema().get_field_name(field);
+    Ok(segment.fast_fields().u64(name)?.first_or_default_col(0))
+}
+
+/// Visits a segment's documents of a conversation, deleted ones too.
+pub(crate) fn each_document(
+    conversation_terms: &InvertedIndexReader,
+    conversation: u64,
+    mut visit: impl FnMut(DocId),
+) -> io::Result<()> {
+    let term = Term::from_field_u64(schema::CONVERSATION, conversation);
+    if let Some(mut postings) = conversation_terms.read_postings(&term, IndexRecordOption::Basic)? {
+        while postings.doc() != TERMINATED {
+            visit(postings.doc());
+            postings.advance();
+        }
+    }
+    Ok(())
+}

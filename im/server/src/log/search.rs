@@ -1,0 +1,102 @@
+//! Searches of messages, on threads that may wait for the disk.
+
+use std::{cell::Cell, sync::Arc, time::Duration};
+
+use im_core::node_api::RequestError;
+use im_search::Index;
+use platform_log::LogClient;
+use proto::{
+    error::{ErrorCode, NodeError, Retry},
+    im::{Answer, UserId, query::Search},
+    level::Level,
+    store::{Direction, ScanControl, View},
+};
+use state_chat::SearchMethod;
+use tokio::sync::Semaphore;
+
+/// Searches at once; more are refused, because each holds a thread.
+const SEARCHES_MAX: usize = 64;
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+
+/// Answers searches. Cheap to clone.
+#[derive(Clone)]
+pub(super) struct Searches {
+    log: LogClient,
+    index: Index,
+    permits: Arc<Semaphore>,
+}
+
+impl Searches {
+    pub(super) fn new(log: LogClient, index: Index) -> Self {
+        Self { log, index, permits: Arc::new(Semaphore::new(SEARCHES_MAX)) }
+    }
+
+    pub(super) async fn answer(
+        self,
+        viewer: Option<UserId>,
+        search: Box<Search>,
+    ) -> Result<Box<Answer>, RequestError> {
+        // Another node may have acknowledged a message a moment ago.
+        self.log.try_catch_up().await;
+
+        let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
+            metrics::counter!("stoa_im_searches_refused_total").increment(1);
+            let retry = Retry::After(RETRY_AFTER);
+            return Err(NodeError { retry, ..ErrorCode::NodeOverloaded.into() }.into());
+        };
+        let answer = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            self.run(viewer.as_ref(), &search)
+        });
+        answer.await.map_err(|_| NodeError::from(ErrorCode::Internal))?
+    }
+
+    fn run(&self, viewer: Option<&UserId>, search: &Search) -> Result<Box<Answer>, RequestError> {
+        let rows = ShortReads { log: &self.log, error: Cell::new(None) };
+        // A node of an earlier release may get the next request, and must understand its cursor.
+        let found = if self.log.level() < Level::STORE && search.conversation.is_none() {
+            state_chat::search(&rows, viewer, search, SearchMethod::ByConversation)
+        } else {
+            self.index.search(&rows, viewer, search)
+        };
+
+        match rows.error.take() {
+            Some(error) => Err(error.into()),
+            None => Ok(Box::new(Answer::Found(Box::new(found?)))),
+        }
+    }
+}
+
+/// The rows, held for one read at a time: commands would wait for a view that lasted a whole search.
+struct ShortReads<'a> {
+    log: &'a LogClient,
+    /// Why a read showed nothing.
+    error: Cell<Option<NodeError>>,
+}
+
+impl ShortReads<'_> {
+    fn read(&self, look: &mut dyn FnMut(&dyn View)) {
+        if let Err(error) = self.log.view(look) {
+            self.error.set(Some(error));
+        }
+    }
+}
+
+impl View for ShortReads<'_> {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        let mut value = None;
+        self.read(&mut |rows| value = rows.get(key));
+        value
+    }
+
+    fn scan(
+        &self,
+        from: &[u8],
+        to: &[u8],
+        direction: Direction,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
+    ) {
+        // `visit` must not read rows itself: the store's lock is not reentrant.
+        self.read(&mut |rows| rows.scan(from, to, direction, visit));
+    }
+}

@@ -1,0 +1,224 @@
+//! Thread queries: one thread, lists of them, and unread replies.
+
+use alloc::{boxed::Box, vec::Vec};
+use core::cell::OnceCell;
+
+use proto::{
+    im::{
+        Answer, Body, ConversationId, QueryKind, Reject, Sequence, UserId,
+        limit::{PAGE_MAX, THREAD_CURSORS_MAX},
+        query::{Page, PageOf},
+        thread::{ThreadListCursor, ThreadView},
+    },
+    store::{Direction, ScanControl, after_prefix},
+};
+
+use super::{
+    Reader,
+    conversation::{exempt, first_visible, sequences},
+    details,
+};
+use crate::{
+    key::{self, Rest, table},
+    thread::{
+        self, Thread,
+        cursor::{self, ThreadCursor},
+    },
+    tx,
+};
+
+pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
+    match ask {
+        QueryKind::Thread(user, conversation, root) => {
+            reader.only(user)?;
+            let thread = VisibleThreads::read(reader, user, conversation)?.view(*root)?;
+            Ok(Answer::Thread(Box::new(thread)))
+        }
+        QueryKind::Threads(user, conversation, page) => {
+            reader.only(user)?;
+            let limit = page.limit.clamp(1, PAGE_MAX);
+            let mut rows = match conversation {
+                Some(id) => VisibleThreads::read(reader, user, id)?.newest(page, limit + 1),
+                None => followed(reader, user, page, limit + 1),
+            };
+            let more = rows.len() > limit;
+            rows.truncate(limit);
+            Ok(Answer::Threads(Page { rows, more }))
+        }
+        _ => Err(Reject::NotPermitted),
+    }
+}
+
+/// The threads that a user follows, in all conversations. They are few enough to be sorted here.
+fn followed(
+    reader: &Reader<'_>,
+    user: &UserId,
+    page: &PageOf<ThreadListCursor>,
+    limit: usize,
+) -> Vec<(ThreadListCursor, ThreadView)> {
+    let prefix = key::of_user(table::THREAD_CURSOR, user);
+    let thread = |rest: &mut Rest<'_>| rest.conversation().zip(rest.sequence());
+    let cursors: Vec<(_, ThreadCursor)> =
+        tx::rows(reader.view, &prefix, THREAD_CURSORS_MAX as usize, thread);
+
+    let mut places: Vec<(ThreadListCursor, Sequence)> = cursors
+        .into_iter()
+        .filter(|(_, cursor)| cursor.following)
+        .filter_map(|((conversation, root), _)| {
+            let thread = reader.read(&key::thread(&conversation, root))?;
+            Some((place_of(conversation, &thread)?, root))
+        })
+        .filter(|(place, _)| page.after.as_ref().is_none_or(|after| place < after))
+        .collect();
+    places.sort_by(|a, b| b.cmp(a));
+
+    let with_view = |(place, root): (ThreadListCursor, Sequence)| {
+        let view = VisibleThreads::read(reader, user, &place.conversation).ok()?.view(root).ok()?;
+        Some((place, view))
+    };
+    places.into_iter().filter_map(with_view).take(limit).collect()
+}
+
+/// `None` before the first reply: such a thread is in no list.
+fn place_of(conversation: ConversationId, thread: &Thread) -> Option<ThreadListCursor> {
+    let summary = thread.summary.as_ref()?;
+    Some(ThreadListCursor { last_at: summary.last_at, conversation, last_seq: summary.last_seq })
+}
+
+/// The threads of a conversation, as one member sees them.
+pub(super) struct VisibleThreads<'a> {
+    reader: &'a Reader<'a>,
+    user: &'a UserId,
+    conversation: &'a ConversationId,
+    /// The first message that the user can see.
+    first: Sequence,
+    /// Root and sequence number of the counted replies that are [`exempt`], once they are needed.
+    exempt: OnceCell<Vec<(Sequence, Sequence)>>,
+}
+
+impl<'a> VisibleThreads<'a> {
+    pub(super) const fn new(
+        reader: &'a Reader<'a>,
+        user: &'a UserId,
+        conversation: &'a ConversationId,
+        first: Sequence,
+    ) -> Self {
+        Self { reader, user, conversation, first, exempt: OnceCell::new() }
+    }
+
+    pub(super) fn read(
+        reader: &'a Reader<'a>,
+        user: &'a UserId,
+        conversation: &'a ConversationId,
+    ) -> Result<Self, Reject> {
+        let head = reader.read(&key::head(conversation));
+        let member = reader.read(&key::member(conversation, user));
+        let own = reader.read(&key::own(user, conversation));
+        let ((head, member), own) =
+            head.zip(member).zip(own).ok_or(Reject::ConversationNotFound)?;
+        Ok(Self::new(reader, user, conversation, first_visible(&head, &member, &own)))
+    }
+
+    /// The thread of a message, which need not have replies yet.
+    pub(super) fn view(&self, root: Sequence) -> Result<ThreadView, Reject> {
+        let Self { reader, user, conversation, first, .. } = *self;
+        let thread = reader.read(&key::thread(conversation, root));
+        let message = reader.read(&key::message(conversation, root));
+        thread::check_root(thread.as_ref(), message.as_ref(), root, first)?;
+        let thread = thread.unwrap_or_default();
+
+        let cursor = reader.read(&key::thread_cursor(user, conversation, root));
+        let read = cursor.map_or(Sequence(0), |cursor| cursor.read);
+        let following = match cursor {
+            Some(cursor) => cursor.following,
+            // The first reply makes the cursor. One that is missing later was forgotten.
+            None => {
+                let author = message.as_ref().and_then(|message| message.sender.as_ref());
+                thread.summary.is_none() && thread::follows_by_default(conversation, author, user)
+            }
+        };
+
+        let is_hidden = reader.read(&key::hidden(user, conversation, root)).is_some();
+        let mut message = message.filter(|_| root >= first && !is_hidden).map(Box::new);
+        if let Some(message) = &mut message {
+            details::add(reader.view, Some(user), conversation, message);
+        }
+        Ok(ThreadView {
+            conversation: conversation.clone(),
+            root,
+            message,
+            unread: self.unread(root, &thread, read),
+            summary: thread.summary,
+            read,
+            following,
+        })
+    }
+
+    /// Unread replies in all threads that the user follows.
+    pub(super) fn followed_unread(&self) -> u64 {
+        let cursors = cursor::in_conversation(self.reader.view, self.user, self.conversation);
+        let followed = cursors.into_iter().filter(|(_, cursor)| cursor.following);
+        let unread = followed.filter_map(|(root, cursor)| {
+            let thread = self.reader.read(&key::thread(self.conversation, root))?;
+            Some(self.unread(root, &thread, cursor.read))
+        });
+        unread.sum()
+    }
+
+    /// The threads with the newest replies, from where a page begins.
+    fn newest(
+        &self,
+        page: &PageOf<ThreadListCursor>,
+        limit: usize,
+    ) -> Vec<(ThreadListCursor, ThreadView)> {
+        let before = page.after.as_ref().map_or(Sequence(u64::MAX), |after| after.last_seq);
+        let start = key::thread_order(self.conversation, self.first).into_bytes();
+        let end = key::thread_order(self.conversation, before).into_bytes();
+        let mut roots: Vec<Sequence> = Vec::new();
+        self.reader.view.scan(&start, &end, Direction::Down, &mut |_, root| {
+            roots.push(tx::decode(root));
+            if roots.len() < limit { ScanControl::Continue } else { ScanControl::Stop }
+        });
+
+        let with_place = |root| {
+            let thread = self.reader.read(&key::thread(self.conversation, root))?;
+            Some((place_of(self.conversation.clone(), &thread)?, self.view(root).ok()?))
+        };
+        roots.into_iter().filter_map(with_place).collect()
+    }
+
+    /// How many replies after `read` count, without those that are gone or out of sight.
+    fn unread(&self, root: Sequence, thread: &Thread, read: Sequence) -> u64 {
+        let from = read.next().max(self.first);
+        if !thread.has_reply_from(from) {
+            return 0;
+        }
+
+        let start = key::reply(self.conversation, root, from).into_bytes();
+        let end = after_prefix(&key::in_thread(table::REPLY, self.conversation, root).bytes());
+        let mut counted_before = thread.counted;
+        self.reader.view.scan(&start, &end, Direction::Up, &mut |_, counted| {
+            counted_before = tx::decode(counted);
+            ScanControl::Stop
+        });
+
+        let gone = key::in_thread(table::REPLY_GONE, self.conversation, root);
+        let gone = sequences(self.reader, gone, from).len();
+        let exempt = self.exempt.get_or_init(|| self.exempt_replies());
+        let exempt = exempt.iter().filter(|(of, seq)| *of == root && *seq >= from).count();
+        let lost = u64::try_from(gone + exempt).unwrap_or(u64::MAX);
+        thread.counted.saturating_sub(counted_before).saturating_sub(lost)
+    }
+
+    fn exempt_replies(&self) -> Vec<(Sequence, Sequence)> {
+        let counted_reply = |seq| {
+            let message = self.reader.read(&key::message(self.conversation, seq))?;
+            let counts = !message.options.no_unread && matches!(message.body, Body::Content(_));
+            Some((message.options.thread.filter(|_| counts)?, seq))
+        };
+        exempt(self.reader, self.user, self.conversation, self.first)
+            .into_iter()
+            .filter_map(counted_reply)
+            .collect()
+    }
+}

@@ -1,0 +1,145 @@
+//! Scheduled messages. Housekeeping sends each when it is due, in the command that removes it, so
+//! it is sent once whichever node leads.
+
+use alloc::{boxed::Box, vec::Vec};
+
+use proto::{
+    im::{
+        ClientKey, ConversationId, Entity, Event, Reject, Reply, UserId,
+        command::{ScheduledMessage, Send},
+        limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
+        reject::LimitKind,
+    },
+    store::View,
+    time::LogTime,
+};
+
+use crate::{
+    actor::{VerifiedActor, existing},
+    check, content,
+    expiry::{self, ExpiryTask},
+    idempotency::{self, CompletedRequest},
+    key::{self, table},
+    message::{self, Timing},
+    tx::{self, Tx},
+};
+
+/// About how many rows it takes to send or remove one.
+pub(crate) const ROWS_EACH: usize = 12;
+
+/// Schedules a message, or replaces the one with its key.
+pub(crate) fn schedule(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    send: &Send,
+    at: LogTime,
+) -> Result<Reply, Reject> {
+    let user = asker.user()?;
+    match idempotency::find(tx, &send.conversation, user, send.key) {
+        None => {}
+        Some(CompletedRequest::Sent { .. }) => return Ok(Reply::Done),
+        Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
+    }
+
+    content::check(&send.content)?;
+    content::check_options(&send.options)?;
+    check_destination(tx, asker, &send.conversation)?;
+    if at > tx.at + SCHEDULE_AHEAD_MAX {
+        return Err(Reject::TooFarAhead);
+    }
+
+    let scheduled = ScheduledMessage {
+        send: send.clone(),
+        at: at.max(tx.at),
+        by_backend: asker.backend,
+        failure: None,
+    };
+    match tx.read(&key::scheduled(user, send.key)) {
+        Some(before) if before == scheduled => return Ok(Reply::Done),
+        Some(before) => expiry::unschedule(tx, due(&before), &task(user, send.key)),
+        None => check::at_most(LimitKind::Scheduled, keys(tx, user).len() + 1, SCHEDULED_MAX)?,
+    }
+
+    store(tx, user, &scheduled);
+    tx.emit(Event::Scheduled { user: user.clone(), send: Box::new(scheduled.send) });
+    Ok(Reply::Done)
+}
+
+/// Refuses a wrong address at once. Blocks, contact rules and mutes count when the time comes.
+fn check_destination(
+    tx: &Tx<'_>,
+    asker: &VerifiedActor,
+    conversation: &ConversationId,
+) -> Result<(), Reject> {
+    let user = asker.user()?;
+    match conversation {
+        ConversationId::Private(pair) => {
+            existing(tx, pair.other(user).ok_or(Reject::ConversationNotFound)?).map(drop)
+        }
+        ConversationId::Group(group) if !tx.has(&key::head(conversation)) => {
+            Err(Reject::GroupNotFound { group: group.clone() })
+        }
+        ConversationId::Group(_) if asker.backend || tx.has(&key::member(conversation, user)) => {
+            Ok(())
+        }
+        ConversationId::Group(_) => Err(Reject::NotMember { user: user.clone() }),
+    }
+}
+
+/// Removes a user's scheduled message, if there is one with this key.
+pub(crate) fn remove(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
+    let Some(scheduled) = tx.read(&key::scheduled(user, key)) else { return };
+    expiry::unschedule(tx, due(&scheduled), &task(user, key));
+    tx.remove(key::scheduled(user, key));
+    tx.changed(user, Entity::Scheduled);
+    tx.emit(Event::Unscheduled { user: user.clone(), key });
+}
+
+/// Sends a message whose time has come, or drops one whose refusal was listed for long enough.
+pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
+    let Some(scheduled) = tx.read(&key::scheduled(user, key)) else { return };
+    if scheduled.failure.is_some() {
+        return remove(tx, user, key);
+    }
+
+    let sent = tx.attempt(|tx| {
+        let sender = VerifiedActor::scheduler(tx, user, scheduled.by_backend)?;
+        message::send(tx, &sender, &scheduled.send, Timing::Scheduled)
+    });
+    match sent {
+        Ok(_) => remove(tx, user, key),
+        Err(reject) => store(tx, user, &ScheduledMessage { failure: Some(reject), ..scheduled }),
+    }
+}
+
+/// The keys of a user's scheduled messages.
+pub(crate) fn keys(view: &dyn View, user: &UserId) -> Vec<ClientKey> {
+    tx::keys(view, &key::of_user(table::SCHEDULED, user), SCHEDULED_MAX, |rest| rest.client_key())
+}
+
+/// A user's scheduled messages, in the order in which they are sent.
+pub(crate) fn list(view: &dyn View, user: &UserId) -> Vec<ScheduledMessage> {
+    let read = |key| tx::read(view, &key::scheduled(user, key));
+    let mut messages: Vec<ScheduledMessage> =
+        keys(view, user).into_iter().filter_map(read).collect();
+    messages.sort_by_key(|scheduled| scheduled.at);
+    messages
+}
+
+fn store(tx: &mut Tx<'_>, user: &UserId, scheduled: &ScheduledMessage) {
+    tx.put(key::scheduled(user, scheduled.send.key), scheduled);
+    expiry::schedule(tx, due(scheduled), &task(user, scheduled.send.key));
+    tx.changed(user, Entity::Scheduled);
+}
+
+/// When housekeeping looks at it.
+pub(crate) fn due(scheduled: &ScheduledMessage) -> LogTime {
+    match scheduled.failure {
+        None => scheduled.at,
+        Some(_) => scheduled.at + SCHEDULE_FAILURE_KEPT,
+    }
+}
+
+pub(crate) fn task(user: &UserId, key: ClientKey) -> ExpiryTask {
+    ExpiryTask::Scheduled { user: user.clone(), key }
+}
