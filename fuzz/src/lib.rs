@@ -16,11 +16,12 @@
 //! [`packaging`] MP4 files and CPIX; [`sources`] fetched HLS; [`export_names`] patterns of file
 //! names; [`subtitle_upload`] subtitles; [`inspection`] what ffmpeg reports; [`dash`] fetched DASH;
 //! [`mps`] the compatibility endpoint; [`pages`] recorded pages; [`mirror`] paths at an old server;
-//! [`oidc`] ID tokens; [`mutate`] seeded mutations.
+//! [`oidc`] ID tokens; [`chat_client`] what a chat client reads; [`mutate`] seeded mutations.
 
 pub mod agents;
 pub mod callbacks;
 pub mod carriers;
+pub mod chat_client;
 pub mod dash;
 pub mod edges;
 pub mod export_names;
@@ -79,6 +80,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "worker_frame", run: agents::frame },
     Target { name: "im_frame", run: im::frame },
     Target { name: "im_completion", run: im::completion },
+    Target { name: "chat_client_frames", run: chat_client::frames },
+    Target { name: "chat_client_push", run: chat_client::push },
     Target { name: "chat_commands", run: state::chat_commands },
     Target { name: "log_segment", run: state::log_segment },
     Target { name: "backup", run: state::backup },

@@ -84,6 +84,8 @@ replays! {
     any_frame_of_an_agent_worker_is_read_or_refused "worker_frame";
     any_chat_frame_is_read_or_refused "im_frame";
     any_server_frame_stays_itself_when_numbered_and_batched "im_completion";
+    a_chat_client_comes_to_rest_after_any_frames "chat_client_frames";
+    a_chat_client_reads_or_refuses_any_push "chat_client_push";
     any_history_of_commands_leaves_audio_and_equal_rows "chat_commands";
     any_segment_opens_or_is_refused "log_segment";
     any_backup_is_read_or_refused "backup";
