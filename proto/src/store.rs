@@ -19,6 +19,10 @@ pub mod space {
     pub const ROOMS: u8 = b'r';
 }
 
+/// The row that holds when the cluster was last restored from a backup, as a big-endian `u64` of
+/// Unix milliseconds. A backup below feature level 4 is restored without it.
+pub const RESTORED_AT_KEY: &[u8] = &[space::CLUSTER, b'r'];
+
 /// Whether a scan goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScanControl {

@@ -11,11 +11,12 @@ use openraft::Membership;
 use proto::{
     id::NodeId,
     level::Level,
-    store::{Batch, Memory, space},
+    store::{Batch, Memory, RESTORED_AT_KEY, space},
 };
 use tokio::sync::oneshot;
 
 use crate::{
+    clock,
     error::StartError,
     level,
     log::{self, EntryId, Log, Vote},
@@ -77,6 +78,10 @@ fn restore_into(
     let mut batch = Batch::new();
     machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
     machine::put_used(&mut batch, id);
+    // Chat's sync cursors then carry this time, which nodes below the level could not read.
+    if needed >= Level::STORE {
+        batch.put(RESTORED_AT_KEY.to_vec(), clock::unix_ms().to_be_bytes().to_vec());
+    }
     store.commit(batch)?;
     store.flush()?;
     owner::claim(dir, node, None)?;

@@ -197,6 +197,8 @@ metrics! {
             "Times that messages came faster than they were indexed. The index catches up."
         Counter stoa_im_search_index_failures_total()
             "Times that the index was deleted for damage, its format or a full disk."
+        Counter stoa_im_scheduled_refused_total() "Scheduled messages beyond the limit of an account."
+        Counter stoa_im_thread_cursors_evicted_total() "Cursors in threads that the limit of an account removed."
         Counter stoa_im_reports_refused_total() "Reports of messages beyond a limit of the queue."
         Counter stoa_im_hashes_refused_total() "Passwords beyond the hashing queue."
         Counter stoa_im_typing_not_kept_total() "Typing indicators over the limit."

@@ -303,4 +303,6 @@ pub enum Event {
         /// Its key.
         key: ClientKey,
     },
+    /// A user's oldest cursor in a thread made room for a new one.
+    ThreadCursorEvicted,
 }

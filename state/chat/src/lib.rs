@@ -57,7 +57,8 @@
 //!   membership.
 //! - Nothing is written per member when a message comes: unread is derived (`head.counted` less
 //!   what the reader's cursor has counted), devices find moved conversations by their heads.
-//!   Sending counts as reading, unless it was scheduled. A reply in a thread is counted and read in its thread alone.
+//!   Sending counts as reading, unless it was scheduled. A reply in a thread is counted and read in
+//!   its thread alone.
 //! - A user's change log has one row for each thing that changed, and a floor under what was
 //!   forgotten.
 //!
@@ -76,7 +77,7 @@
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
 //! `group` and its modules; `message` sending; `import` history; `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings;
-//! `conversation` cursors and settings; `thread` replies and their cursors; `scheduled` later sends;
+//! `conversation` cursors and settings; `thread` replies and their cursors; `scheduled` late sends;
 //! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
 //! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
 //! `key`, `tx` rows; `invariant` consistency checks.

@@ -75,7 +75,7 @@ impl Hub {
             }
             Event::ProfileChanged { user, version } => self.on_profile_changed(user, *version),
             // Their user gets a `Changed` too.
-            Event::Scheduled { .. } | Event::Unscheduled { .. } => {}
+            Event::Scheduled { .. } | Event::Unscheduled { .. } | Event::ThreadCursorEvicted => {}
             // Live chats are not the hub's.
             Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
         }

@@ -153,9 +153,11 @@ pub(crate) fn page_cursor(after: &str, asked: u32) -> Result<PageOf<ListCursor>,
     Ok(PageOf { after, limit: limit(asked) })
 }
 
+/// `[epoch-]at.[conversation]`.
 pub(crate) fn heads_text(heads: &HeadCursor) -> String {
+    let epoch = if heads.epoch == 0 { String::new() } else { format!("{}-", heads.epoch) };
     let after = heads.after.as_ref().map(ToString::to_string).unwrap_or_default();
-    format!("{}.{after}", heads.at.0)
+    format!("{epoch}{}.{after}", heads.at.0)
 }
 
 pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
@@ -163,9 +165,10 @@ pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
         return Ok(HeadCursor::default());
     }
     let read = || {
-        let (at, after) = text.split_once('.')?;
+        let (position, after) = text.split_once('.')?;
+        let (epoch, at) = position.split_once('-').unwrap_or(("0", position));
         let after = if after.is_empty() { None } else { Some(after.parse().ok()?) };
-        Some(HeadCursor { at: LogTime(at.parse().ok()?), after })
+        Some(HeadCursor { epoch: epoch.parse().ok()?, at: LogTime(at.parse().ok()?), after })
     };
     read().ok_or(Error::Malformed("heads is not from an earlier answer"))
 }

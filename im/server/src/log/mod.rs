@@ -15,7 +15,7 @@ use platform_log::{
 use proto::{
     error::ErrorCode,
     id::NodeId,
-    im::{Action, Actor, Command, Query, QueryKind, Reject},
+    im::{Action, Actor, Command, Event, Query, QueryKind, Reject, reject::LimitKind},
 };
 use state_machine::chat::Chat;
 use tokio::sync::mpsc;
@@ -85,6 +85,13 @@ async fn serve(
 /// Whose command it is, and so when it is screened before it enters the log.
 fn sender_of(command: &Command) -> CommandSender {
     match (&command.actor, &command.action) {
+        // They are rare, and a full list should cost no log entry.
+        (Actor::User { user, .. }, Action::Schedule { .. }) => {
+            CommandSender::new(user, Screening::Always)
+        }
+        (Actor::Backend { user }, Action::Schedule { .. }) => {
+            CommandSender::new(("back end", user), Screening::Always)
+        }
         (Actor::User { user, .. }, _) => CommandSender::new(user, Screening::AfterRejection),
         // Sign-ups, logins and refreshes, in which the gateway acts for callers without a token.
         (Actor::Backend { user: None }, Action::Account { user, .. }) => {
@@ -101,9 +108,13 @@ async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sende
         let first = std::iter::once(updates.next().await);
         for update in first.chain(std::iter::from_fn(|| updates.try_next())).take(BATCH_MAX) {
             match update {
-                Update::Events { mut events, .. } => applied.append(&mut events),
+                Update::Events { mut events, .. } => {
+                    events.iter().for_each(count_event);
+                    applied.append(&mut events);
+                }
                 Update::Done(back, reply) => {
-                    answers.push(CompletedCommand { back, reply: reply.map_err(request_error) });
+                    let reply = reply.inspect_err(count_refusal).map_err(request_error);
+                    answers.push(CompletedCommand { back, reply });
                 }
                 Update::Gap => {
                     has_gap = true;
@@ -117,6 +128,18 @@ async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sende
                 return;
             }
         }
+    }
+}
+
+fn count_event(event: &Event) {
+    if matches!(event, Event::ThreadCursorEvicted) {
+        metrics::counter!("stoa_im_thread_cursors_evicted_total").increment(1);
+    }
+}
+
+fn count_refusal(error: &SubmitError<Reject>) {
+    if matches!(error, SubmitError::Rejected(Reject::TooMany { what: LimitKind::Scheduled, .. })) {
+        metrics::counter!("stoa_im_scheduled_refused_total").increment(1);
     }
 }
 

@@ -13,7 +13,7 @@ use proto::{
         limit::{CONVERSATIONS_MAX, FRIENDS_MAX, PAGE_MAX},
         query::{HeadCursor, SyncAnswer, SyncFrom, Value},
     },
-    store::{Direction, ScanControl, after_prefix},
+    store::{Direction, RESTORED_AT_KEY, ScanControl, after_prefix},
     time::LogTime,
 };
 
@@ -25,15 +25,26 @@ use crate::{
 
 pub(super) fn answer(reader: &Reader<'_>, from: &SyncFrom) -> Result<Answer, Reject> {
     reader.only(&from.user)?;
-    if from.from_now {
-        return Ok(Answer::Sync(Box::new(present(reader, from))));
-    }
 
-    let limit = from.limit.clamp(1, PAGE_MAX);
+    // After a restore, sequence numbers that the device knows are given to other messages.
+    let epoch = epoch(reader);
+    let is_of_lost_history = from.heads.epoch != epoch && from.heads != HeadCursor::default();
+
     let mut answer = SyncAnswer::default();
-    changes(reader, from, limit, &mut answer);
-    heads(reader, from, limit, &mut answer);
+    if from.from_now || is_of_lost_history {
+        answer = present(reader, from);
+    } else {
+        let limit = from.limit.clamp(1, PAGE_MAX);
+        changes(reader, from, limit, &mut answer);
+        heads(reader, from, limit, &mut answer);
+    }
+    answer.next_heads.epoch = epoch;
     Ok(Answer::Sync(Box::new(answer)))
+}
+
+fn epoch(reader: &Reader<'_>) -> u64 {
+    let restored_at = reader.view.get(RESTORED_AT_KEY);
+    restored_at.and_then(|bytes| bytes.first_chunk().copied()).map_or(0, u64::from_be_bytes)
 }
 
 /// Things that changed after the last change the device knows.
@@ -137,7 +148,7 @@ fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAn
     let moved = moved(reader, from);
     let more = moved.len() > limit;
     answer.more |= more;
-    answer.next_heads = HeadCursor { at: from.heads.at, after: None };
+    answer.next_heads.at = from.heads.at;
 
     for ((at, id), moved) in moved.into_iter().take(limit) {
         if moved.conversation {
@@ -151,7 +162,8 @@ fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAn
         }
         // On the last page all are known; others that move within the same millisecond are returned
         // next time, these perhaps once more.
-        answer.next_heads = HeadCursor { at, after: more.then_some(id) };
+        answer.next_heads.at = at;
+        answer.next_heads.after = more.then_some(id);
     }
 }
 
@@ -161,7 +173,7 @@ fn present(reader: &Reader<'_>, from: &SyncFrom) -> SyncAnswer {
     let log: ChangeHead = reader.read(&key::change_head(&from.user)).unwrap_or_default();
     let from_start = SyncFrom { heads: HeadCursor::default(), ..from.clone() };
     let at = moved(reader, &from_start).pop_last().map(|((at, _), _)| at).unwrap_or_default();
-    let next_heads = HeadCursor { at, after: None };
+    let next_heads = HeadCursor { at, ..HeadCursor::default() };
     SyncAnswer { reset: true, next: log.head, next_heads, ..SyncAnswer::default() }
 }
 

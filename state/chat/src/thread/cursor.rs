@@ -6,7 +6,10 @@
 use alloc::vec::Vec;
 
 use proto::{
-    im::{ConversationId, Entity, Sequence, UserId, limit::THREAD_CURSORS_MAX, message::Mentions},
+    im::{
+        ConversationId, Entity, Event, Sequence, UserId, limit::THREAD_CURSORS_MAX,
+        message::Mentions,
+    },
     store::View,
     time::LogTime,
 };
@@ -140,6 +143,7 @@ fn make_room(tx: &mut Tx<'_>, user: &UserId) {
     if let Some((conversation, root)) = oldest {
         remove(tx, user, &conversation, root);
         tx.changed(user, Entity::Conversation(conversation));
+        tx.emit(Event::ThreadCursorEvicted);
     }
 }
 

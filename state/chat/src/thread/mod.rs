@@ -107,7 +107,7 @@ impl<'a> OpenThread<'a> {
         }
     }
 
-    /// Takes in the head's last message as a reply, and revises the root. The caller writes the head.
+    /// Makes the head's last message a reply, and revises the root. The caller writes the head.
     pub(crate) fn add_reply(
         self,
         tx: &mut Tx<'_>,
