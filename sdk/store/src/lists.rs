@@ -1,0 +1,133 @@
+//! Conversations, contacts, profiles, groups and scheduled messages.
+
+use sdk_core::{
+    ids,
+    model::{
+        Contacts, Conversation, ConversationList, Friend, FriendRequest, Group, Profile,
+        ScheduledMessage, Unread,
+    },
+    pb,
+    record::{ConversationRecord, ProgressRecord},
+};
+
+use crate::{
+    Store, StoreError,
+    rows::{contact, int, singleton},
+};
+
+const CONTACTS_OF_KIND: &str = "SELECT record, user FROM contacts WHERE kind = ? ORDER BY user";
+
+impl Store {
+    /// The first `count` listed conversations. The time decides which mutes have ended.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn conversations(&self, count: usize, now_ms: u64) -> Result<ConversationList, StoreError> {
+        let sql = "SELECT record FROM conversations WHERE listed
+                   ORDER BY pinned DESC, active_at DESC, id DESC LIMIT ?";
+        let records = self.records(sql, [int(count.saturating_add(1))])?;
+        let has_more = records.len() > count;
+
+        let shown = records.into_iter().take(count).map(|record| self.show_conversation(record));
+        let conversations = shown.collect::<Result<_, _>>()?;
+        Ok(ConversationList { conversations, has_more, unread: self.unread(now_ms)? })
+    }
+
+    /// One conversation, listed or not.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn conversation(&self, id: &str) -> Result<Option<Conversation>, StoreError> {
+        self.conversation_record(id)?.map(|record| self.show_conversation(record)).transpose()
+    }
+
+    /// The unread total. The time decides which mutes have ended.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn unread(&self, now_ms: u64) -> Result<Unread, StoreError> {
+        if let Some(unread) = self.singleton::<ProgressRecord>(singleton::PROGRESS)?.unread {
+            return Ok(unread.into());
+        }
+
+        let sql = "SELECT coalesce(sum(unread), 0), coalesce(sum(unread * (muted_until <= ?)), 0),
+                   count(*) FROM conversations WHERE listed AND unread > 0";
+        let mut statement = self.connection.prepare_cached(sql)?;
+        let unread = statement.query_row([int(now_ms)], |row| {
+            Ok(Unread {
+                messages: row.get::<_, i64>(0)?.unsigned_abs(),
+                badge: row.get::<_, i64>(1)?.unsigned_abs(),
+                conversations: row.get(2)?,
+            })
+        });
+        Ok(unread?)
+    }
+
+    /// Friends, friend requests and blocks.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn contacts(&self) -> Result<Contacts, StoreError> {
+        let mut friends = Vec::new();
+        for friend in self.records::<pb::Friend>(CONTACTS_OF_KIND, [contact::FRIEND])? {
+            let profile = self.profile(&friend.user)?;
+            friends.push(Friend::new(friend, profile));
+        }
+
+        Ok(Contacts {
+            friends,
+            incoming_requests: self.friend_requests(contact::INCOMING_REQUEST)?,
+            outgoing_requests: self.friend_requests(contact::OUTGOING_REQUEST)?,
+            blocked: self.rows(CONTACTS_OF_KIND, [contact::BLOCK], |row| Ok(row.get(1)?))?,
+        })
+    }
+
+    /// A user's profile.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn profile(&self, user: &str) -> Result<Option<Profile>, StoreError> {
+        let sql = "SELECT record FROM profiles WHERE user = ?";
+        Ok(self.record::<pb::Profile>(sql, [user])?.map(Profile::from))
+    }
+
+    /// A group, by its own id.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn group(&self, id: &str) -> Result<Option<Group>, StoreError> {
+        let sql = "SELECT record FROM groups WHERE conversation = ?";
+        Ok(self.record::<pb::Group>(sql, [ids::group_conversation(id)])?.map(Group::from))
+    }
+
+    /// The scheduled messages, the earliest first.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn scheduled(&self) -> Result<Vec<ScheduledMessage>, StoreError> {
+        let list: pb::ScheduledMessages = self.singleton(singleton::SCHEDULED)?;
+        Ok(list.messages.into_iter().map(ScheduledMessage::from).collect())
+    }
+
+    pub(crate) fn conversation_record(
+        &self,
+        id: &str,
+    ) -> Result<Option<ConversationRecord>, StoreError> {
+        self.record("SELECT record FROM conversations WHERE id = ?", [id])
+    }
+
+    fn show_conversation(&self, record: ConversationRecord) -> Result<Conversation, StoreError> {
+        let mut conversation = Conversation::new(&self.user, record.state);
+        self.add_details(&mut conversation.last)?;
+        Ok(conversation)
+    }
+
+    fn friend_requests(&self, kind: &str) -> Result<Vec<FriendRequest>, StoreError> {
+        let mut requests = Vec::new();
+        for request in self.records::<pb::FriendRequestInfo>(CONTACTS_OF_KIND, [kind])? {
+            let profile = self.profile(&request.user)?;
+            requests.push(FriendRequest::new(request, profile));
+        }
+        Ok(requests)
+    }
+}

@@ -1,0 +1,9 @@
+-- What exists nowhere else. Every version reads these tables, so only their records may grow.
+CREATE TABLE IF NOT EXISTS outgoing (
+    cmid BLOB PRIMARY KEY,
+    conversation TEXT NOT NULL,
+    position INTEGER NOT NULL,
+    record BLOB NOT NULL
+);
+
+CREATE TABLE IF NOT EXISTS unsynced (conversation TEXT PRIMARY KEY, record BLOB NOT NULL);

@@ -1,0 +1,81 @@
+//! Search in the stored messages.
+
+use rusqlite::{params_from_iter, types::Value};
+use sdk_core::model::Message;
+
+use crate::{
+    Store, StoreError,
+    rows::{decode, int},
+};
+
+/// The index holds trigrams, so a shorter word is found by reading the messages.
+const INDEXED_CHARS_MIN: usize = 3;
+/// Further words are not looked for. The server takes no more than 128 bytes in all.
+const WORDS_MAX: usize = 64;
+
+impl Store {
+    /// The newest `count` messages that have all of `words`, without case, whole or as parts of
+    /// longer ones.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn search(
+        &self,
+        words: &str,
+        conversation: Option<&str>,
+        count: usize,
+    ) -> Result<Vec<Message>, StoreError> {
+        let words = fold_case(words);
+        let (long, short): (Vec<&str>, Vec<&str>) = words
+            .split_whitespace()
+            .take(WORDS_MAX)
+            .partition(|word| word.chars().count() >= INDEXED_CHARS_MIN);
+        if long.is_empty() && short.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut sql = String::from("SELECT record, conversation FROM messages WHERE shown");
+        let mut values: Vec<Value> = Vec::new();
+        let mut require = |condition: &str, value: String| {
+            sql.extend([" AND ", condition]);
+            values.push(value.into());
+        };
+
+        if !long.is_empty() {
+            let phrases: Vec<String> = long.into_iter().map(phrase).collect();
+            require("id IN (SELECT rowid FROM message_index(?))", phrases.join(" "));
+        }
+        for word in short {
+            require("instr(text, ?)", word.to_owned());
+        }
+        if let Some(conversation) = conversation {
+            require("conversation = ?", conversation.to_owned());
+        }
+        sql.push_str(" ORDER BY at DESC, seq DESC LIMIT ?");
+        values.push(int(count).into());
+
+        let found = self.rows(&sql, params_from_iter(values), |row| {
+            Ok(Message::from_history(&self.user, &row.get::<_, String>(1)?, decode(row)?))
+        })?;
+        let mut messages: Vec<Message> = found.into_iter().flatten().collect();
+        self.add_details(&mut messages)?;
+        Ok(messages)
+    }
+}
+
+/// Text as search compares it.
+pub(crate) fn fold_case(text: &str) -> String {
+    let lower = text.chars().flat_map(char::to_lowercase);
+    let folded = lower.map(|letter| match letter {
+        // It would end the text for SQLite.
+        '\0' => ' ',
+        'ς' => 'σ',
+        other => other,
+    });
+    folded.collect()
+}
+
+/// A word as FTS5's string, in which nothing is an operator.
+fn phrase(word: &str) -> String {
+    format!("\"{}\"", word.replace('"', "\"\""))
+}
