@@ -15,6 +15,7 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("conversationSet", "Updates the user's settings for a conversation."),
     ("cursorsGet", "Lists how far the members of a conversation have read."),
     ("delivered", "Notes up to which message a device has received a conversation."),
+    ("deliveredMany", "Notes how far a device has received up to 100 conversations."),
     ("deviceList", "Lists the user's devices."),
     ("deviceRemove", "Logs one of the user's devices out."),
     ("edit", "Replaces the content of the user's own message."),
@@ -68,15 +69,26 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("receiptsGet", "Returns the read receipts of a message."),
     ("relationGet", "Returns the user's relation to another user."),
     ("revisionsGet", "Lists the messages that changed after a revision."),
+    ("schedule", "Has a message sent later, or replaces the one with its cmid."),
+    ("scheduledCancel", "Removes a scheduled message that has not been sent."),
+    ("scheduledList", "Lists the user's scheduled messages."),
     ("search", "Finds messages in the user's conversations by words."),
     ("send", "Sends a message. Repeated with the same cmid, it is stored once."),
     ("sync", "Returns what has changed for the user since the last sync."),
+    ("threadFollow", "Follows a thread."),
+    ("threadGet", "Returns a thread with the user's cursor and unread count."),
+    ("threadList", "Lists the threads of a conversation, or those that the user follows."),
     ("unreadGet", "Returns the user's unread counts."),
     ("withdraw", "Recalls or deletes a message for everybody."),
 ];
 
 /// The summary of a route. A test sees to it that each has one.
 pub(super) fn of(route: &Route) -> &'static str {
+    // Users and threads are both unfollowed by a field of that name.
+    if route.frame == "threadFollow" && !route.fixed.is_empty() {
+        return "Stops following a thread.";
+    }
+
     let name = if route.fixed.is_empty() { route.frame } else { route.fixed };
     SUMMARIES.iter().find(|(known, _)| *known == name).map_or("", |(_, summary)| summary)
 }
