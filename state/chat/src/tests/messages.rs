@@ -170,9 +170,28 @@ fn an_edit_keeps_what_was_said_before() {
     let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), revisions) else {
         panic!("no revisions");
     };
-    assert_eq!(page.rows.len(), 1);
+    assert_eq!(page.messages.len(), 1);
     world.relate("bob", "ada", RelationAction::Block).unwrap();
     assert_eq!(world.on_message("ada", &conversation, 1, edit("rude")), Err(Reject::Blocked));
+}
+
+#[test]
+fn a_page_of_revisions_moves_on_even_if_the_viewer_sees_none_of_it() {
+    let mut world = World::of(["ada", "bob"]);
+    let conversation = between("ada", "bob");
+    for seq in 1..=3 {
+        world.say("ada", &conversation, "x").unwrap();
+        world.on_message("ada", &conversation, seq, MessageAction::Pin { on: true }).unwrap();
+    }
+    let clear = proto::im::command::ConversationAction::Clear;
+    world.on_conversation("bob", &conversation, clear).unwrap();
+
+    for (after, expected) in [(0, (2, true)), (2, (3, false)), (3, (3, false))] {
+        let ask = QueryKind::Revisions { conversation: conversation.clone(), after, limit: 2 };
+        let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), ask) else { panic!("no page") };
+        assert!(page.messages.is_empty());
+        assert_eq!((page.revision, page.more), expected);
+    }
 }
 
 #[test]

@@ -15,5 +15,7 @@ mod outsiders;
 mod reactions;
 mod reference;
 mod relations;
+mod scheduled;
 mod strategy;
 mod syncing;
+mod threads;

@@ -40,6 +40,9 @@ proptest! {
         let mut rows = Memory::default();
         for (index, step) in steps.iter().enumerate() {
             let level = if index < raise { Level::BASE } else { Level::MAX };
+            if step.1.action.level() > level {
+                continue;
+            }
             let _outcome = run_at_level(&mut rows, level, step);
             prop_assert_eq!(check_invariants(&rows), Ok(()), "after {:?}", step);
         }
@@ -162,7 +165,9 @@ fn histories_reach_what_they_are_to_test() {
             let result = run(&mut rows, step);
             let events = result.iter().flat_map(|outcome| &outcome.events);
             let whats = events.map(|event| match event {
+                Event::Message { message, .. } if message.options.thread.is_some() => "reply",
                 Event::Message { .. } => "message",
+                Event::Unscheduled { .. } => "unscheduled",
                 Event::MessageChanged { .. } => "message changed",
                 Event::Receipt { .. } => "receipt",
                 Event::SessionEnded { .. } => "session ended",
@@ -193,6 +198,8 @@ fn histories_reach_what_they_are_to_test() {
     }
     for what in [
         "message",
+        "reply",
+        "unscheduled",
         "message changed",
         "receipt",
         "session ended",

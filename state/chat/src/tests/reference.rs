@@ -38,6 +38,7 @@ pub(super) fn commands() -> impl Strategy<Value = Command> {
         Action::Send(mut send) => {
             send.options.ttl = None;
             send.options.reply_to = None;
+            send.options.thread = None;
             send.options.mentions.all = false;
             Some(Action::Send(send))
         }

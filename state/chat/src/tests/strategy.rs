@@ -80,6 +80,11 @@ fn seq() -> impl Strategy<Value = Sequence> {
     (0..9_u64).prop_map(Sequence)
 }
 
+/// Few enough for threads to have several replies.
+fn root() -> impl Strategy<Value = Sequence> {
+    (1..5_u64).prop_map(Sequence)
+}
+
 fn session() -> impl Strategy<Value = SessionId> {
     (0..5_u64).prop_map(SessionId)
 }
@@ -229,12 +234,12 @@ fn group_action() -> impl Strategy<Value = GroupAction> {
         2 => Just(GroupAction::Leave),
         3 => (users(), option::weighted(0.3, until()))
             .prop_map(|(users, ban_until)| GroupAction::Remove { users, ban_until }),
-        6 => (user(), option::of(until()))
+        9 => (user(), option::of(until()))
             .prop_map(|(user, until)| GroupAction::Ban { user, until }),
         1 => user().prop_map(|user| GroupAction::Unban { user }),
         3 => (user(), role).prop_map(|(user, role)| GroupAction::SetRole { user, role }),
         2 => user().prop_map(|to| GroupAction::Transfer { to }),
-        2 => (user(), until()).prop_map(|(user, until)| GroupAction::Mute { user, until }),
+        4 => (user(), until()).prop_map(|(user, until)| GroupAction::Mute { user, until }),
         1 => any::<bool>().prop_map(|on| GroupAction::MuteAll { on }),
         1 => (user(), option::of(word())).prop_map(|(user, card)| GroupAction::UpdateMember {
             user, card, custom: BTreeMap::new()
@@ -253,8 +258,9 @@ fn options() -> impl Strategy<Value = MessageOptions> {
     let reply = option::weighted(0.1, seq());
     let mentions =
         (prop::bool::weighted(0.1), users()).prop_map(|(all, users)| Mentions { all, users });
-    (prop::bool::weighted(0.2), ttl, mentions, reply).prop_map(
-        |(no_unread, ttl, mentions, reply_to)| MessageOptions {
+    (prop::bool::weighted(0.2), ttl, mentions, reply, option::weighted(0.3, root())).prop_map(
+        |(no_unread, ttl, mentions, reply_to, thread)| MessageOptions {
+            thread,
             no_unread,
             ttl,
             mentions,
@@ -271,6 +277,14 @@ pub(super) fn send() -> impl Strategy<Value = Action> {
             Action::Send(Box::new(Send { conversation, key: key(number), content, options }))
         },
     )
+}
+
+fn schedule() -> impl Strategy<Value = Action> {
+    let later = (send(), 0..100_000_u64).prop_map(|(send, after)| match send {
+        Action::Send(send) => Action::Schedule { send, at: LogTime(START.0 + after) },
+        other => other,
+    });
+    prop_oneof![4 => later, 1 => (0..60_u8).prop_map(|number| Action::CancelScheduled(key(number)))]
 }
 
 fn message_action() -> impl Strategy<Value = MessageAction> {
@@ -298,6 +312,9 @@ fn conversation_action() -> impl Strategy<Value = ConversationAction> {
             let change = SettingsChange { pinned, draft, ..SettingsChange::default() };
             ConversationAction::Update(Box::new(change))
         }),
+        3 => (root(), seq()).prop_map(|(root, seq)| ConversationAction::ReadThread { root, seq }),
+        2 => (root(), any::<bool>())
+            .prop_map(|(root, on)| ConversationAction::FollowThread { root, on }),
         1 => Just(ConversationAction::Clear),
         1 => any::<bool>().prop_map(|clear| ConversationAction::Hide { clear }),
         1 => btree_set(seq(), 0..3).prop_map(|seqs| ConversationAction::HideMessages { seqs }),
@@ -328,9 +345,12 @@ fn action() -> impl Strategy<Value = Action> {
         16 => (user(), relation_action())
             .prop_map(|(peer, action)| Action::Relation { peer, action }),
         2 => friend_group().prop_map(Action::FriendGroup),
-        30 => (group(), group_action())
+        36 => (group(), group_action())
             .prop_map(|(group, action)| Action::Group { group, action }),
-        30 => send(),
+        36 => send(),
+        5 => schedule(),
+        1 => prop::collection::btree_map(conversation(), seq(), 0..3)
+            .prop_map(Action::DeliveredMany),
         14 => (conversation(), seq(), message_action())
             .prop_map(|(conversation, seq, action)| Action::Message { conversation, seq, action }),
         16 => (conversation(), conversation_action())
@@ -366,6 +386,22 @@ fn command() -> impl Strategy<Value = Command> {
 /// A history over accounts that exist (all but the last one).
 pub(super) fn history(steps: usize) -> impl Strategy<Value = Vec<Step>> {
     history_of(command(), steps)
+}
+
+/// A history in which all happens in one group and one private conversation, so that they grow.
+pub(super) fn conversation_history(steps: usize) -> impl Strategy<Value = Vec<Step>> {
+    let talk = prop_oneof![Just(make::of_group("group0")), Just(make::between("ada", "bob"))];
+    let command = (command(), talk).prop_map(|(mut command, talk)| {
+        match &mut command.action {
+            Action::Send(send) | Action::Schedule { send, .. } => send.conversation = talk,
+            Action::Message { conversation, .. } | Action::Conversation { conversation, .. } => {
+                *conversation = talk;
+            }
+            _ => {}
+        }
+        command
+    });
+    history_of(command, steps)
 }
 
 /// A history of such commands.

@@ -1,6 +1,7 @@
 //! Tests of incremental sync with a single cursor.
 
 use alloc::{
+    boxed::Box,
     collections::{BTreeMap, BTreeSet},
     string::ToString,
     vec::Vec,
@@ -10,11 +11,12 @@ use proptest::prelude::*;
 use proto::{
     im::{
         Action, Answer, Command, Entity, Head, Query, QueryKind, Reply, Sequence, UserSeq,
-        command::{ConversationAction, RelationAction},
+        command::{AccountAction, ConversationAction, ProfileChange, RelationAction},
         conversation::{ChangeHead, Retention},
         query::{ConversationView, HeadCursor, SyncFrom, Value},
     },
-    store::{Batch, Memory},
+    store::{Batch, Memory, RESTORED_AT_KEY},
+    time::LogTime,
 };
 
 use super::{
@@ -24,7 +26,14 @@ use super::{
 use crate::{apply, key, query, tx};
 
 fn from(after: u64, heads: HeadCursor) -> SyncFrom {
-    SyncFrom { user: user("ada"), after: UserSeq(after), heads, limit: 100 }
+    SyncFrom {
+        user: user("ada"),
+        after: UserSeq(after),
+        heads,
+        limit: 100,
+        from_now: false,
+        peers: false,
+    }
 }
 
 #[test]
@@ -89,6 +98,61 @@ fn what_is_unread_is_told_to_every_device() {
     assert_eq!((view.unread, view.member.read), (0, Sequence(1)));
 }
 
+#[test]
+fn a_sync_from_now_skips_the_past_and_misses_nothing_later() {
+    let mut world = World::of(["ada", "bob", "cyd"]);
+    world.say("cyd", &between("ada", "cyd"), "old").unwrap();
+    world.later(1);
+    world.say("bob", &between("ada", "bob"), "newest").unwrap();
+    let start = world.sync(SyncFrom { from_now: true, ..from(0, HeadCursor::default()) });
+    assert!(start.reset && start.changes.is_empty() && start.heads.is_empty() && !start.more);
+
+    world.say("bob", &between("ada", "bob"), "in the same millisecond").unwrap();
+    let next = world.sync(from(start.next.0, start.next_heads));
+    let heads: Vec<_> = next.heads.iter().map(|view| view.head.head).collect();
+    assert_eq!((next.reset, next.changes.len(), heads), (false, 0, [Sequence(2)].into()));
+}
+
+#[test]
+fn cursors_and_profiles_of_peers_come_only_on_request() {
+    let mut world = World::of(["ada", "bob", "cyd", "dan"]);
+    let talk = between("ada", "bob");
+    world.befriend("ada", "cyd");
+    world.say("ada", &talk, "x").unwrap();
+    let start = world.sync(from(0, HeadCursor::default()));
+    let later = HeadCursor { at: LogTime(world.at.0 + 1), ..start.next_heads };
+
+    world.later(1);
+    world.read("bob", &talk, 1);
+    for id in ["bob", "cyd", "dan"] {
+        let change = ProfileChange { name: Some(id.to_uppercase()), ..ProfileChange::default() };
+        world.account(id, AccountAction::UpdateProfile(Box::new(change))).unwrap();
+    }
+
+    let plain = world.sync(from(start.next.0, later.clone()));
+    assert!(plain.heads.is_empty() && plain.profiles.is_empty());
+    let answer = world.sync(SyncFrom { peers: true, ..from(start.next.0, later) });
+    let names: Vec<_> = answer.profiles.iter().map(|one| one.profile.name.as_str()).collect();
+    assert_eq!(names, ["BOB", "CYD"]);
+    let [view] = answer.heads.try_into().unwrap();
+    assert_eq!((view.title.as_str(), view.peer.unwrap().read), ("BOB", Sequence(1)));
+}
+
+#[test]
+fn a_position_from_before_a_restore_is_reset_once() {
+    let mut world = World::of(["ada", "bob"]);
+    world.say("bob", &between("ada", "bob"), "x").unwrap();
+    let before = world.sync(from(0, HeadCursor::default()));
+    let mut batch = Batch::new();
+    batch.put(RESTORED_AT_KEY.to_vec(), 7_u64.to_be_bytes().to_vec());
+    world.rows.write(batch);
+
+    let reset = world.sync(from(before.next.0, before.next_heads));
+    assert!(reset.reset);
+    assert!(!world.sync(from(reset.next.0, reset.next_heads)).reset);
+    assert!(!world.sync(from(0, HeadCursor::default())).reset);
+}
+
 /// What a device has put together from the answers it got.
 #[derive(Default)]
 struct Device {
@@ -99,15 +163,15 @@ struct Device {
 }
 
 impl Device {
-    fn sync(&mut self, rows: &Memory, at: proto::time::LogTime) {
+    fn sync(&mut self, rows: &Memory, at: LogTime) {
         for _ in 0..1_000 {
             let ask = SyncFrom {
                 user: user("bob"),
-                after: self.after,
-                heads: self.heads.clone(),
                 limit: 3,
+                peers: true,
+                ..from(self.after.0, self.heads.clone())
             };
-            let kind = QueryKind::Sync(alloc::boxed::Box::new(ask));
+            let kind = QueryKind::Sync(Box::new(ask));
             let Ok(Answer::Sync(answer)) = query(rows, at, &Query { viewer: None, kind }) else {
                 panic!("no answer");
             };
@@ -186,14 +250,17 @@ proptest! {
                 retention: Retention::default(),
                 ..view.head.clone()
             };
-            views.map(|(id, view)| (id.to_string(), head(view), view.unread)).collect()
+            let shown = |view: &ConversationView| {
+                (view.unread, view.thread_unread, view.title.clone(), view.peer, view.first_visible)
+            };
+            views.map(|(id, view)| (id.to_string(), head(view), shown(view))).collect()
         };
         prop_assert_eq!(known(&old), known(&new));
     }
 }
 
 /// Does everything that is due.
-fn keep_house(rows: &mut Memory, at: proto::time::LogTime) {
+fn keep_house(rows: &mut Memory, at: LogTime) {
     let action = Action::Expire { rows: 1_000 };
     let command = Command { actor: super::make::BACKEND, action };
     for _ in 0..100 {
