@@ -2,6 +2,7 @@
 
 use std::{
     collections::{BTreeSet, HashMap},
+    hash::{BuildHasherDefault, Hasher},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
 };
@@ -11,8 +12,8 @@ use state_chat::{CandidateQuery, MessagePlace, SearchIndex};
 use tantivy::{
     BitSet, DocSet, TERMINATED, Term,
     query::{
-        AllQuery, BitSetDocSet, BooleanQuery, ConstScorer, EnableScoring, Query, TermQuery, Weight,
-        intersect_scorers,
+        AllQuery, BitSetDocSet, BooleanQuery, ConstScorer, EnableScoring, Query, RegexQuery,
+        TermQuery, Weight, intersect_scorers,
     },
     schema::IndexRecordOption,
 };
@@ -21,11 +22,13 @@ use crate::{
     feed::{Round, Shared},
     schema::{self, IdHasher},
     snapshot::{self, Segment, Snapshot},
-    terms::Terms,
+    terms::{self, Terms},
 };
 
 /// Looking a conversation up in a segment takes as long as checking so many documents.
-const DOCUMENTS_PER_LOOKUP: usize = 32;
+const DOCUMENTS_PER_LOOKUP: usize = 128;
+/// Pairs of a query that are looked up. Each reads dozens of terms; the rows decide on the others.
+const PAIRS_MAX: usize = 2;
 
 /// A [`MessagePlace`] whose conversation is its position in the query, which keeps the order.
 type Place = (LogTime, usize, Sequence);
@@ -48,7 +51,7 @@ impl<'a> CompleteIndex<'a> {
         let mut collector = Collector::new(query, self.snapshot.hasher);
         collector.add_pending(&self.pending);
 
-        let words = words_query(query);
+        let words = words_query(query)?;
         let words = words.weight(EnableScoring::disabled_from_schema(&schema::schema()))?;
         for segment in &self.snapshot.segments {
             collector.add_segment(segment, &*words)?;
@@ -73,18 +76,43 @@ impl SearchIndex for CompleteIndex<'_> {
 }
 
 /// The documents that have every term of the words.
-fn words_query(query: &CandidateQuery<'_>) -> Box<dyn Query> {
+fn words_query(query: &CandidateQuery<'_>) -> tantivy::Result<Box<dyn Query>> {
     let words: Vec<String> = query.matcher.plain_words().collect();
     let terms: BTreeSet<&str> = words.iter().flat_map(|word| Terms::of(word)).collect();
     if terms.is_empty() {
-        return Box::new(AllQuery);
+        return Ok(Box::new(AllQuery));
     }
 
-    let term_query = |term| -> Box<dyn Query> {
-        let term = Term::from_field_text(schema::TEXT, term);
-        Box::new(TermQuery::new(term, IndexRecordOption::Basic))
-    };
-    Box::new(BooleanQuery::intersection(terms.into_iter().map(term_query).collect()))
+    let mut queries: Vec<Box<dyn Query>> = Vec::new();
+    let mut pairs = 0;
+    for term in terms {
+        match terms::pair_pattern(term) {
+            None => {
+                let term = Term::from_field_text(schema::TEXT, term);
+                queries.push(Box::new(TermQuery::new(term, IndexRecordOption::Basic)));
+            }
+            Some(pattern) if pairs < PAIRS_MAX => {
+                pairs += 1;
+                queries.push(Box::new(RegexQuery::from_pattern(&pattern, schema::TEXT)?));
+            }
+            Some(_) => {}
+        }
+    }
+    Ok(Box::new(BooleanQuery::intersection(queries)))
+}
+
+/// For keys that are salted hashes already. Each candidate is looked up, so SipHash would show.
+#[derive(Default)]
+struct IdentityHasher(u64);
+
+impl Hasher for IdentityHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 = bytes.first_chunk().copied().map_or(0, u64::from_ne_bytes);
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
 }
 
 /// Keeps the highest places below the cursor.
@@ -94,7 +122,7 @@ struct Collector<'a> {
     /// The hashes of the query's conversations.
     conversations: Vec<u64>,
     /// Their positions, by hash.
-    positions: HashMap<u64, usize>,
+    positions: HashMap<u64, usize, BuildHasherDefault<IdentityHasher>>,
     below: Place,
     /// Enough places are at least this new.
     oldest: LogTime,
@@ -152,7 +180,8 @@ impl<'a> Collector<'a> {
             let at = LogTime(segment.times.get_val(document));
             if (self.oldest..=newest).contains(&at)
                 && sender.is_none_or(|sender| sender == segment.senders.get_val(document))
-                && let Some(&position) = self.positions.get(&segment.conversations.get_val(document))
+                && let Some(&position) =
+                    self.positions.get(&segment.conversations.get_val(document))
                 && !segment.reader.is_deleted(document)
             {
                 self.add((at, position, Sequence(segment.seqs.get_val(document))));

@@ -1,31 +1,26 @@
-//! Terms of a text, chosen so that a part of a text has no term that the whole lacks.
+//! Terms of a text, chosen so that any part of the text can be looked up.
 //!
-//! Each character of Chinese and Japanese, and each emoji, is a term. Elsewhere, every three
-//! characters in a row without a space are one. So a shorter word has no terms, and rules no
-//! message out.
+//! Each character of Chinese and Japanese, and each emoji, is a term. Between those and spaces lie
+//! runs of other characters. Every three in a row are a term, and so is a run of two, a *pair*. A
+//! run of one has no term, and rules no message out.
 
-use std::str::CharIndices;
+use std::str::Chars;
 
 use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
 
 /// From the CJK radicals on, a character says enough by itself. Hangul is not among these, because
 /// folding takes its syllables apart.
 const FIRST_ALONE: char = '\u{2e80}';
-const TRIGRAM_CHARS: usize = 3;
 
 /// The terms of a folded text, with repetitions.
 pub(crate) struct Terms<'a> {
-    text: &'a str,
-    chars: CharIndices<'a>,
-    /// Where the two previous characters begin.
-    starts: [usize; 2],
-    /// Characters since the last one that is in no trigram.
-    run: usize,
+    rest: Chars<'a>,
+    follows_run: bool,
 }
 
 impl<'a> Terms<'a> {
     pub(crate) fn of(text: &'a str) -> Self {
-        Self { text, chars: text.char_indices(), starts: [0; 2], run: 0 }
+        Self { rest: text.chars(), follows_run: false }
     }
 }
 
@@ -34,25 +29,35 @@ impl<'a> Iterator for Terms<'a> {
 
     fn next(&mut self) -> Option<&'a str> {
         loop {
-            let (start, letter) = self.chars.next()?;
-            let end = self.chars.offset();
-            if letter.is_whitespace() {
-                self.run = 0;
+            let text = self.rest.as_str();
+            let first = self.rest.next()?;
+            let begins_run = !std::mem::replace(&mut self.follows_run, is_in_run(first));
+            if first.is_whitespace() {
                 continue;
             }
-            if letter >= FIRST_ALONE {
-                self.run = 0;
-                return self.text.get(start..end);
+            if first >= FIRST_ALONE {
+                return text.get(..first.len_utf8());
             }
 
-            let [first, second] = self.starts;
-            self.starts = [second, start];
-            self.run += 1;
-            if self.run >= TRIGRAM_CHARS {
-                return self.text.get(first..end);
+            let mut run = self.rest.clone().take_while(|next| is_in_run(*next)).map(char::len_utf8);
+            let Some(second) = run.next() else { continue };
+            let third = run.next();
+            if third.is_some() || begins_run {
+                return text.get(..first.len_utf8() + second + third.unwrap_or(0));
             }
         }
     }
+}
+
+fn is_in_run(letter: char) -> bool {
+    letter < FIRST_ALONE && !letter.is_whitespace()
+}
+
+/// For a pair in a query, the regular expression of the terms that contain it.
+pub(crate) fn pair_pattern(term: &str) -> Option<String> {
+    let codes: Vec<u32> = term.chars().map(u32::from).collect();
+    let [first, second] = codes[..] else { return None };
+    Some(format!(r".?\x{{{first:x}}}\x{{{second:x}}}.?"))
 }
 
 /// [`Terms`] for tantivy.

@@ -1,0 +1,114 @@
+//! What a search finds.
+
+use proto::{
+    im::{
+        Action, Sequence,
+        command::GroupAction,
+        limit::SEARCH_ROWS_MAX,
+        query::{Search, SearchCursor},
+    },
+    time::LogTime,
+};
+
+use crate::node::{Node, conversation, on_group, search, text, user};
+
+#[test]
+fn parts_of_words_are_found_in_any_script_before_and_after_they_are_written() {
+    let mut node = Node::started();
+    let texts =
+        ["Größe im Café", "明天去北京开会", "東京でラーメンを食べた", "안녕하세요", "ok 👍 (*"];
+    for text in texts {
+        node.send("ada", "c:ada:bob", text);
+    }
+    let [german, chinese, japanese, korean, short] = texts;
+    let cases: [(&str, &[&str]); 14] = [
+        ("ROSS cafe", &[german]),
+        ("é", &[german]),
+        ("京", &[japanese, chinese]),
+        ("北京", &[chinese]),
+        ("京北", &[]),
+        ("开会 明天", &[chinese]),
+        ("ﾗｰﾒﾝ", &[japanese]),
+        ("食べ", &[japanese]),
+        ("하세", &[korean]),
+        ("ok", &[short]),
+        ("(*", &[short]),
+        ("하", &[korean]),
+        ("👍", &[short]),
+        ("cafes", &[]),
+    ];
+
+    for place in ["in memory", "in the files"] {
+        for (words, expected) in cases {
+            assert_eq!(node.find("bob", words), expected, "{words} {place}");
+        }
+        assert!(node.index.is_complete());
+        node.restart();
+    }
+}
+
+#[test]
+fn one_request_finds_a_message_behind_more_than_a_scan_reads() {
+    let mut node = Node::stopped();
+    node.send("ada", "c:ada:bob", "needle");
+    for _ in 0..=SEARCH_ROWS_MAX {
+        node.send("ada", "c:ada:bob", "hay");
+    }
+    let first_page = |node: &Node, words| {
+        let found = node.index.search(&*node.disk.rows.read(), None, &search("bob", words));
+        found.map(|found| (found.messages.len(), found.next.is_some()))
+    };
+    assert_eq!(first_page(&node, "needle"), Ok((0, true)));
+
+    node.restart();
+    for words in ["needle", "ne", "le"] {
+        assert_eq!(first_page(&node, words), Ok((1, false)), "{words}");
+    }
+    // Too short to have a term: every message is a candidate.
+    assert_eq!(node.compare(&search("bob", "n")), 1);
+}
+
+#[test]
+fn matches_from_before_a_user_joined_neither_show_nor_hide_older_ones() {
+    let mut node = Node::stopped();
+    node.send("ada", "c:ada:bob", "plan for bob");
+    let create = node.new_group("team", &["cyd"]);
+    node.act(Some("ada"), create).unwrap();
+    for _ in 0..1_100 {
+        node.send("ada", "g:team", "plan");
+    }
+    let invite = GroupAction::Invite { users: [user("bob")].into() };
+    node.act(Some("ada"), on_group("team", invite)).unwrap();
+
+    node.restart();
+    assert_eq!(node.find("bob", "plan"), ["plan for bob"]);
+}
+
+#[test]
+fn a_cursor_of_an_earlier_release_goes_on_in_its_order() {
+    let mut node = Node::started();
+    for to in ["c:ada:bob", "c:ada:cyd", "c:ada:bob", "c:ada:cyd"] {
+        node.send("ada", to, "hello");
+    }
+
+    let after =
+        SearchCursor { at: None, conversation: conversation("c:ada:bob"), before: Sequence(2) };
+    let search = Search { after: Some(after), ..search("ada", "hello") };
+    let found = node.index.search(&*node.disk.rows.read(), None, &search).unwrap();
+    let found: Vec<_> =
+        found.messages.iter().map(|(id, message)| format!("{id}/{}", message.seq.0)).collect();
+    assert_eq!(found, ["c:ada:bob/1", "c:ada:cyd/2", "c:ada:cyd/1"]);
+}
+
+#[test]
+fn a_scheduled_message_is_found_from_its_time_on() {
+    let mut node = Node::started();
+    let send = node.message("c:ada:bob", text("happy birthday"));
+    let at = LogTime(node.now.0 + 60_000);
+    node.act(Some("ada"), Action::Schedule { send, at }).unwrap();
+    assert!(node.find("ada", "birthday").is_empty());
+
+    node.now = at;
+    node.act(None, Action::Expire { rows: 100 }).unwrap();
+    assert_eq!(node.find("bob", "birthday"), ["happy birthday"]);
+}

@@ -1,0 +1,95 @@
+//! The index follows the rows, whatever happens to its files.
+
+use std::{fs, path::PathBuf, sync::atomic::Ordering, time::Duration};
+
+use proto::im::{Action, Content, limit::CONTENT_BYTES_MAX};
+
+use crate::node::{Node, search, until};
+
+/// A stopped node with a message in its files.
+fn node_with_files() -> Node {
+    let mut node = Node::started();
+    node.send("ada", "c:ada:bob", "first letter");
+    node.stop();
+    node
+}
+
+fn files(node: &Node, extension: &str) -> Vec<PathBuf> {
+    let paths = fs::read_dir(node.dir()).unwrap().map(|file| file.unwrap().path());
+    paths.filter(|path| path.extension().is_some_and(|own| own == extension)).collect()
+}
+
+#[test]
+fn a_restart_keeps_the_files_and_adds_what_they_lack() {
+    let mut node = node_with_files();
+    let before = files(&node, "term");
+    node.send("bob", "c:ada:bob", "second letter");
+
+    node.restart();
+    assert_eq!(node.find("ada", "letter"), ["second letter", "first letter"]);
+    assert!(!before.is_empty() && before.iter().all(|file| file.exists()));
+}
+
+#[test]
+fn a_damaged_or_missing_file_is_rebuilt() {
+    for extension in ["term", "idx", "fast", "json"] {
+        for is_removed in [false, true] {
+            let mut node = node_with_files();
+            for file in files(&node, extension) {
+                let mut bytes = fs::read(&file).unwrap();
+                bytes[0] ^= 0xff;
+                if is_removed { fs::remove_file(file) } else { fs::write(file, bytes) }.unwrap();
+            }
+
+            node.restart();
+            assert_eq!(node.find("bob", "letter"), ["first letter"], "{extension}");
+            assert!(node.index.is_complete(), "{extension}");
+        }
+    }
+}
+
+#[test]
+fn a_folder_that_is_removed_under_a_running_node_is_rebuilt() {
+    let mut node = node_with_files();
+    node.erase_within = Duration::ZERO;
+    node.restart();
+
+    fs::remove_dir_all(node.dir()).unwrap();
+    node.send("bob", "c:ada:bob", "second letter");
+    until("a new index", || node.dir().exists() && node.index.is_complete());
+    assert_eq!(node.find("ada", "letter"), ["second letter", "first letter"]);
+}
+
+#[test]
+fn the_index_gives_way_on_a_full_disk_and_searches_go_on() {
+    let mut node = node_with_files();
+    node.erase_within = Duration::ZERO;
+    node.restart();
+
+    node.disk.used_bytes.store(u64::MAX, Ordering::SeqCst);
+    node.send("bob", "c:ada:bob", "second letter");
+    until("the index to be deleted", || !node.dir().exists());
+    assert!(!node.index.is_complete());
+    assert_eq!(node.find("ada", "letter"), ["second letter", "first letter"]);
+}
+
+#[test]
+fn messages_beyond_the_memory_of_the_feed_are_taken_from_the_rows() {
+    const MESSAGES: usize = 2_200;
+    let mut node = Node::started();
+    for _ in 0..MESSAGES {
+        let data = vec![0; CONTENT_BYTES_MAX - 100];
+        let content = Content::Custom { kind: "k".to_owned(), data, summary: "big".to_owned() };
+        let send = node.message("c:ada:bob", content);
+        node.apply(Some("ada"), Action::Send(send)).unwrap();
+    }
+
+    let rows = node.disk.rows.clone();
+    let unreadable = rows.write();
+    node.make_visible();
+    assert!(!node.index.is_complete());
+    drop(unreadable);
+
+    node.wait_until_complete();
+    assert_eq!(node.compare(&search("bob", "big")), MESSAGES);
+}
