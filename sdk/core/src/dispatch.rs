@@ -151,13 +151,11 @@ impl ChatCore {
 
         if !self.link.is_online() {
             self.abandon_requests();
-        }
-        self.dispatch_app_requests();
-        if !self.link.is_online() {
-            return;
+            return self.dispatch_app_requests();
         }
 
         self.dispatch_outbox();
+        self.dispatch_app_requests();
         self.dispatch_unsynced();
         self.dispatch_shown_history();
         self.dispatch_state();
