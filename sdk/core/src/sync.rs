@@ -10,6 +10,7 @@ use crate::{
     ChatCore, ThreadId,
     dispatch::{Lane, Purpose, RequestError, RequestResult},
     error::code,
+    ids,
     link::{RateClass, Urgency},
     pb,
     pb::{change::Value, client_frame::Body as Request, server_frame::Body as Response},
@@ -252,7 +253,9 @@ impl ChatCore {
             (pb::Entity::Block, _) => {
                 self.out.write(Write::Block { user: id, blocked: !gone });
                 // Mentions by a blocked user do not count.
-                self.conversations.mark_stale_where(|state| state.unread > 0 && state.members > 2);
+                self.conversations.mark_stale_where(|state| {
+                    state.read < state.head && ids::group_of(&state.id).is_some()
+                });
             }
             // The store keeps nothing of the others.
             (_, _) => {}
