@@ -101,7 +101,9 @@ impl ChatCore {
             return self.outbox.find(&message.cmid).is_none();
         }
 
-        may_count(message) && self.conversations.get(id).is_none_or(|record| !record.counts_unread)
+        let Some(record) = self.conversations.get(id) else { return true };
+        let skips_unread = ids::group_of(id).is_none() && record.state.peer_read + 1 < message.seq;
+        skips_unread || (may_count(message) && !record.counts_unread)
     }
 
     fn announce(&mut self, id: &str, message: pb::Message) {

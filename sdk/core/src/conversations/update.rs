@@ -73,7 +73,8 @@ fn append(state: &mut pb::Conversation, user: &str, counts_unread: bool, message
         return;
     }
 
-    if has_read && state.id.starts_with("c:") {
+    // If the peer had not read all before it, only the server knows whether it was scheduled.
+    if has_read && state.id.starts_with("c:") && state.peer_read + 1 >= message.seq {
         state.peer_read = state.peer_read.max(message.seq);
         state.peer_delivered = state.peer_delivered.max(message.seq);
     }
