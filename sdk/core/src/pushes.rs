@@ -66,7 +66,8 @@ impl ChatCore {
             return;
         }
 
-        let is_next = seq == record.state.head + 1 && !record.is_local;
+        let is_local = record.is_local;
+        let is_next = seq == record.state.head + 1 && !is_local;
         let revision = record.cached_revision.unwrap_or(record.state.revision);
         record
             .threads_covered
@@ -82,8 +83,11 @@ impl ChatCore {
         }
 
         self.update(id, Update::Message(Box::new(message.clone())));
-        self.store_messages(id, vec![message.clone()], revision);
-        self.cover(id, seq, seq);
+        // Without a snapshot, the push may be older than the sync, which has then passed its hiding.
+        if !is_local {
+            self.store_messages(id, vec![message.clone()], revision);
+            self.cover(id, seq, seq);
+        }
         self.announce(id, message);
     }
 
