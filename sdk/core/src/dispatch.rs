@@ -70,7 +70,10 @@ pub(crate) enum Purpose {
     Refresh(String),
     Pull(pb::Pull),
     Revisions(pb::RevisionsGet),
-    Replies(ThreadId),
+    Replies {
+        thread: ThreadId,
+        known_head: u64,
+    },
     ThreadState {
         thread: ThreadId,
         known_revision: u64,
@@ -266,7 +269,7 @@ impl ChatCore {
             Purpose::Refresh(conversation) => self.on_refreshed(&conversation, result),
             Purpose::Pull(pull) => self.on_pulled(&pull, result),
             Purpose::Revisions(request) => self.on_revisions(&request, result),
-            Purpose::Replies(thread) => self.on_replies(&thread, result),
+            Purpose::Replies { thread, known_head } => self.on_replies(&thread, known_head, result),
             Purpose::ThreadState { thread, known_revision } => {
                 self.on_thread_state(&thread, known_revision, result);
             }

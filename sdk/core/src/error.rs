@@ -61,5 +61,6 @@ pub(crate) mod code {
     pub(crate) const REQUEST_TOO_LARGE: u32 = 1011;
     pub(crate) const UNSUPPORTED_REQUEST: u32 = 1014;
     pub(crate) const CONVERSATION_NOT_FOUND: u32 = 3025;
+    pub(crate) const MESSAGE_NOT_FOUND: u32 = 3026;
     pub(crate) const FEATURE_NOT_YET: u32 = 5011;
 }

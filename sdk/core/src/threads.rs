@@ -6,6 +6,7 @@ use crate::{
     ChatCore, Interests, ThreadId,
     conversations::Update,
     dispatch::{Lane, Purpose, RequestResult},
+    error::code,
     history::LAG_PAUSE,
     link::{RateClass, Urgency},
     pb,
@@ -75,23 +76,20 @@ impl ChatCore {
         }
     }
 
-    pub(crate) fn on_replies(&mut self, thread: &ThreadId, result: RequestResult) {
+    pub(crate) fn on_replies(&mut self, thread: &ThreadId, known_head: u64, result: RequestResult) {
         let id = &thread.conversation;
+        if result.as_ref().is_err_and(|error| error.has_code(code::MESSAGE_NOT_FOUND)) {
+            self.cover_ended_thread(thread, known_head);
+        }
         let Some(page) = self.page_of(id, result) else { return };
         self.update(id, Update::FirstVisible(page.first));
         self.store_messages(id, page.messages, page.revision);
 
-        let Some(record) = self.conversations.edit(id) else { return };
+        let Some(record) = self.conversations.get(id) else { return };
         let covered = page.next.map_or(page.head, |next| next.saturating_sub(1));
         let is_lagging = page.next.is_none() && page.head < record.state.head;
 
-        let threads = &mut record.threads_covered;
-        if threads.len() >= THREADS_COVERED_MAX && !threads.contains_key(&thread.root) {
-            threads.pop_first();
-        }
-        let known = threads.entry(thread.root).or_default();
-        *known = covered.max(*known);
-
+        self.cover_thread(thread, covered);
         if is_lagging {
             self.pause(Lane::Replies(thread.clone()), LAG_PAUSE);
         }
@@ -123,10 +121,32 @@ impl ChatCore {
         page.threads.into_iter().for_each(|thread| self.store_thread(thread, revision));
     }
 
+    /// The store has all replies up to `seq` that the user can see.
+    fn cover_thread(&mut self, thread: &ThreadId, seq: u64) {
+        let Some(record) = self.conversations.edit(&thread.conversation) else { return };
+        let threads = &mut record.threads_covered;
+        if threads.len() >= THREADS_COVERED_MAX && !threads.contains_key(&thread.root) {
+            threads.pop_first();
+        }
+
+        let known = threads.entry(thread.root).or_default();
+        *known = seq.max(*known);
+    }
+
+    /// Nothing of a thread was in sight when its replies were asked for.
+    fn cover_ended_thread(&mut self, thread: &ThreadId, head: u64) {
+        let record = self.conversations.get(&thread.conversation);
+        if record.is_some_and(|record| thread.root < record.state.first_visible) {
+            self.cover_thread(thread, head);
+            self.dispatcher.end_pause(&Lane::Replies(thread.clone()));
+        }
+    }
+
     fn start_replies(&mut self, thread: ThreadId) {
         let Some(record) = self.conversations.get(&thread.conversation) else { return };
         let covered = record.threads_covered.get(&thread.root).copied().unwrap_or(thread.root);
-        if covered >= record.state.head {
+        let known_head = record.state.head;
+        if covered >= known_head {
             return;
         }
 
@@ -139,7 +159,7 @@ impl ChatCore {
                 limit: PAGE_MAX,
                 thread: Some(thread.root),
             };
-            self.start(lane, Request::Pull(pull), Purpose::Replies(thread));
+            self.start(lane, Request::Pull(pull), Purpose::Replies { thread, known_head });
         }
     }
 
@@ -191,6 +211,8 @@ impl ChatCore {
         }
 
         self.store_messages(&id, thread.message.take().into_iter().collect(), revision);
-        self.out.write(Write::Thread(Box::new(thread)));
+        if thread.summary.is_some() {
+            self.out.write(Write::Thread(Box::new(thread)));
+        }
     }
 }
