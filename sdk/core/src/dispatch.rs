@@ -60,6 +60,17 @@ pub(crate) enum Lane {
     App(u64),
 }
 
+impl Lane {
+    /// The conversation whose messages or threads it fetches.
+    pub(crate) const fn history_of(&self) -> Option<&String> {
+        match self {
+            Self::History(id) | Self::Revisions(id) | Self::Threads(id) => Some(id),
+            Self::Replies(thread) => Some(&thread.conversation),
+            _ => None,
+        }
+    }
+}
+
 /// Why a request was made: what its response is needed for.
 #[derive(Debug)]
 pub(crate) enum Purpose {
@@ -134,6 +145,12 @@ impl Dispatcher {
 
     pub(crate) fn purposes(&self) -> impl Iterator<Item = &Purpose> {
         self.in_flight.values().map(|(_, purpose)| purpose)
+    }
+
+    /// Drops the responses that are in flight in some lanes. What is still lacking is asked for again.
+    pub(crate) fn ignore_responses(&mut self, is_outdated: impl Fn(&Lane) -> bool) {
+        let outdated = self.in_flight.values_mut().filter(|(lane, _)| is_outdated(lane));
+        outdated.for_each(|(_, purpose)| *purpose = Purpose::None);
     }
 
     pub(crate) fn end_pause(&mut self, lane: &Lane) {

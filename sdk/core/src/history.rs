@@ -43,11 +43,6 @@ impl HistoryWork {
         self.revisions_due.insert(id.to_owned());
     }
 
-    pub(crate) fn forget(&mut self, id: &str) {
-        self.revisions_due.remove(id);
-        self.prefetch.remove(id);
-    }
-
     pub(crate) fn clear(&mut self) {
         *self = Self::default();
     }
@@ -222,8 +217,15 @@ impl ChatCore {
 
         self.out
             .write(Write::RemoveMessagesBefore { conversation: id.to_owned(), first: u64::MAX });
-        self.threads.forget(id);
+        self.forget_history_work(id);
         self.requeue_lost(id);
+    }
+
+    /// The stored history is gone, and with it the marks that keep hidden messages out of late pages.
+    pub(crate) fn forget_history_work(&mut self, id: &str) {
+        self.history.revisions_due.remove(id);
+        self.threads.forget(id);
+        self.dispatcher.ignore_responses(|lane| lane.history_of().is_some_and(|own| own == id));
     }
 
     fn write_messages(&mut self, id: &str, mut messages: Vec<pb::Message>) {

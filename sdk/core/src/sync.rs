@@ -193,6 +193,7 @@ impl ChatCore {
         self.out.write(Write::ClearCache);
         self.history.clear();
         self.threads.clear();
+        self.dispatcher.ignore_responses(|lane| lane.history_of().is_some());
         self.people.forget_fetched();
         self.list_outbox_conversations();
         self.interests.conversations().iter().for_each(|id| self.conversations.mark_stale(id));

@@ -196,8 +196,7 @@ impl ChatCore {
         if self.conversations.records.remove(id).is_some() {
             self.out.write(Write::RemoveConversation { conversation: id.to_owned() });
         }
-        self.history.forget(id);
-        self.threads.forget(id);
+        self.forget_history_work(id);
         self.people.refetch_group(id);
         self.on_conversation_removed(id);
         self.keep_or_drop_unsynced(id);
@@ -277,10 +276,14 @@ impl ChatCore {
 
         let Some(record) = self.conversations.edit(id) else { return };
         let first = record.state.first_visible;
-        if first > first_visible_before && record.cached_revision.is_some() {
-            record.covered.remove_before(first);
-            self.out.write(Write::RemoveMessagesBefore { conversation: id.to_owned(), first });
+        if first > first_visible_before {
+            if record.cached_revision.is_some() {
+                record.covered.remove_before(first);
+                self.out.write(Write::RemoveMessagesBefore { conversation: id.to_owned(), first });
+            }
             self.threads.forget(id);
+            self.dispatcher
+                .ignore_responses(|lane| matches!(lane, Lane::Threads(own) if own == id));
         }
         self.settle_outbox(id);
     }
