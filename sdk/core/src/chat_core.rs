@@ -7,7 +7,7 @@ use prost::Message as _;
 use crate::{
     Interests, Now, Output, Token, TokenError, Topic,
     conversations::Conversations,
-    dispatch::Dispatcher,
+    dispatch::{Dispatcher, Lane},
     history::HistoryWork,
     link::{Incoming, Link},
     live_chat::LiveChats,
@@ -185,6 +185,8 @@ impl ChatCore {
     fn on_frame(&mut self, frame: pb::ServerFrame) {
         match self.link.handle_frame(&self.timer, frame, &mut self.out) {
             Some(Incoming::Connected { resumed }) => {
+                // The sync goes first, since it finds out whether this node is behind the last one.
+                self.dispatcher.end_pause(&Lane::Sync);
                 self.sync.on_connected();
                 self.people.on_connected(resumed);
             }

@@ -101,9 +101,7 @@ impl ChatCore {
         };
 
         if synced.reset && !from_now {
-            self.sync.progress.position = None;
-            self.sync.is_due = true;
-            self.sync.has_synced = false;
+            self.restart_sync();
         } else {
             self.apply_sync_page(from_now, synced);
         }
@@ -134,6 +132,14 @@ impl ChatCore {
         }
 
         self.conversations.end_fetch();
+        self.save_progress();
+    }
+
+    /// Gives the position up, so that the next sync starts afresh.
+    pub(crate) fn restart_sync(&mut self) {
+        self.sync.progress.position = None;
+        self.sync.is_due = true;
+        self.sync.has_synced = false;
         self.save_progress();
     }
 
@@ -172,11 +178,8 @@ impl ChatCore {
             self.start_afresh();
         }
 
-        synced.changes.into_iter().for_each(|change| self.apply_change(change));
-        synced.conversations.into_iter().for_each(|state| self.apply_snapshot(state));
-        synced.profiles.into_iter().for_each(|profile| self.store_profile(profile));
-
-        let pb::Synced { user_seq, heads, more, .. } = synced;
+        // The position comes first, since a snapshot may show that it is worthless.
+        let pb::Synced { user_seq, heads, more, changes, conversations, profiles, .. } = synced;
         self.sync.progress.position = Some(pb::Sync { user_seq, heads, ..pb::Sync::default() });
         if more {
             self.sync.is_due = true;
@@ -184,6 +187,10 @@ impl ChatCore {
             self.sync.has_synced = true;
             self.pause(Lane::Sync, SYNC_EVERY);
         }
+
+        changes.into_iter().for_each(|change| self.apply_change(change));
+        conversations.into_iter().for_each(|state| self.apply_snapshot(state));
+        profiles.into_iter().for_each(|profile| self.store_profile(profile));
     }
 
     /// Drops the cache. Its messages go too, since the changes that were missed may have hidden any

@@ -171,12 +171,18 @@ impl ChatCore {
         updates.iter().for_each(|update| update.apply(&self.user, record));
 
         let has_gone_back = has_gone_back(&before, &record.state);
+        let is_widened = record.state.first_visible < before.first_visible;
         let is_revised = record.cached_revision.is_some_and(|own| own < record.state.revision);
         if before.version != record.state.version {
             self.people.refetch_group(&id);
         }
 
         if has_gone_back {
+            // The sync has passed what this snapshot lacks, and would never report it again.
+            self.restart_sync();
+        }
+        // With a new membership, what the user had cleared can come back into sight.
+        if has_gone_back || is_widened {
             self.drop_history(&id);
         } else if is_revised {
             self.history.request_revisions(&id);
