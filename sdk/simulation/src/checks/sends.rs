@@ -1,0 +1,55 @@
+//! The ledger against the log: what a device promised has arrived, once and in order.
+
+use std::collections::BTreeMap;
+
+use sdk_core::{ids::Cmid, model::Content, record::SendOutcome};
+
+use super::truth;
+use crate::{Chat, Rule, Violation, device::Device, ledger::Promise, world::Environment};
+
+pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violation> {
+    let name = device.name;
+    let promises = outside.ledger.promises.iter().filter(|(own, _)| *own == name);
+    let promises: Vec<&Promise> = promises.map(|(_, promise)| promise).collect();
+    let is_discarded = |cmid: &Cmid| {
+        promises.iter().any(|promise| matches!(promise, Promise::Discard(own) if own == cmid))
+    };
+
+    // Messages are found by their text, since a `cmid` that changes is among the possible faults.
+    let mut stored: BTreeMap<(String, String), Vec<u64>> = BTreeMap::new();
+    for (chat, message) in outside.server.log.messages() {
+        let word = Content::from(message.content).plain_text();
+        stored.entry((chat, word)).or_default().push(message.seq);
+    }
+
+    let outbox = device.store.load()?.outgoing;
+    let waiting = outbox.iter().find(|own| !matches!(own.outcome, Some(SendOutcome::Failed(_))));
+    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
+
+    let mut newest: BTreeMap<Chat, u64> = BTreeMap::new();
+    for promise in &promises {
+        if let Promise::Read { chat, seq } = promise {
+            let state = truth::conversation(outside, device.user, chat)?;
+            let is_read = state.is_none_or(|state| state.read >= *seq);
+            Rule::NothingLost.check(is_read, || format!("{name} read {chat} up to {seq}"))?;
+        }
+
+        let Promise::Send { chat, cmid, word } = promise else { continue };
+        let places = stored.remove(&((*chat).to_owned(), word.clone())).unwrap_or_default();
+        let evidence = || format!("{word} of {name} is at {places:?} in {chat}");
+        Rule::NothingDoubled.check(places.len() <= 1, evidence)?;
+        if is_discarded(cmid) {
+            continue;
+        }
+
+        let is_shown_as_failed = outbox.iter().any(|record| record.cmid == cmid);
+        Rule::NothingLost.check(is_shown_as_failed || places.len() == 1, evidence)?;
+        if let Some(seq) =
+            places.first().filter(|_| !outside.ledger.refused.contains(cmid.as_slice()))
+        {
+            let before = newest.insert(chat, *seq);
+            Rule::InOrder.check(before < Some(*seq), evidence)?;
+        }
+    }
+    Ok(())
+}

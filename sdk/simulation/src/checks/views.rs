@@ -1,0 +1,167 @@
+//! A device's views against the server's answers.
+
+use std::{collections::BTreeSet, fmt::Debug};
+
+use sdk_core::{
+    model::{Content, Conversation, Message, ScheduledMessage, Thread, ThreadSummary},
+    pb::{self, client_frame::Body as Request, server_frame::Body as Response},
+};
+
+use super::truth;
+use crate::{
+    Rule, Violation,
+    device::{ALL, Device},
+    world::Environment,
+};
+
+pub(super) fn check_erased(outside: &Environment, device: &Device) -> Result<(), Violation> {
+    let chats: BTreeSet<String> = outside.server.log.messages().map(|(chat, _)| chat).collect();
+    let mut visible = BTreeSet::new();
+    for chat in &chats {
+        let history = truth::history(outside, device.user, chat)?;
+        visible.extend(history.iter().map(|message| message.content.plain_text()));
+    }
+    let outbox = device.store.load()?.outgoing;
+    visible.extend(outbox.into_iter().map(|record| Content::from(record.content).plain_text()));
+
+    for word in outside.ledger.words.iter().filter(|word| !visible.contains(*word)) {
+        let found = device.store.search(word, None, 1)?;
+        Rule::TextErased.check(found.is_empty(), || format!("{} has {found:?}", device.name))?;
+    }
+    Ok(())
+}
+
+pub(super) fn check_lists(outside: &Environment, device: &Device) -> Result<(), Violation> {
+    let user = device.user;
+    let list = device.store.conversations(ALL, outside.agenda.now().unix_ms)?;
+
+    // A conversation that the server does not have is listed for its failed messages.
+    let outbox = device.store.load()?.outgoing;
+    let mut shown = Vec::new();
+    for conversation in list.conversations {
+        let has_failed = outbox.iter().any(|record| record.conversation == conversation.id);
+        if !has_failed || truth::conversation(outside, user, &conversation.id)?.is_some() {
+            shown.push(comparable(outside, user, conversation));
+        }
+    }
+    let expected = truth::conversations(outside, user)?.into_iter();
+    let expected = expected.map(|state| comparable(outside, user, Conversation::new(user, state)));
+    compare(device, "the list", &shown, &expected.collect())?;
+
+    match truth::ask(outside, user, Request::UnreadGet(pb::UnreadGet {}))? {
+        Response::Unread(unread) => compare(device, "the total", &list.unread, &unread.into())?,
+        other => return Err(truth::unexpected(&other)),
+    }
+    match truth::ask(outside, user, Request::BlockList(pb::BlockList::default()))? {
+        Response::Users(page) => {
+            compare(device, "blocks", &device.store.contacts()?.blocked, &page.users)?
+        }
+        other => return Err(truth::unexpected(&other)),
+    }
+    match truth::ask(outside, user, Request::ScheduledList(pb::ScheduledList {}))? {
+        Response::ScheduledMessages(list) => {
+            let expected = list.messages.into_iter().map(ScheduledMessage::from).collect();
+            compare(device, "scheduled messages", &device.store.scheduled()?, &expected)
+        }
+        other => Err(truth::unexpected(&other)),
+    }
+}
+
+pub(super) fn check_screen(outside: &Environment, device: &Device) -> Result<(), Violation> {
+    let user = device.user;
+    for ((id, thread), view) in &device.screen.timelines {
+        let threads = truth::threads(outside, user, id)?;
+        let mut expected = truth::timeline(outside, user, id, *thread)?;
+        for message in &mut expected {
+            let own = threads.iter().find(|thread| Some(thread.root) == message.seq);
+            message.thread = own.cloned().map(ThreadSummary::from);
+        }
+        expected.drain(..expected.len().saturating_sub(view.count));
+
+        let stored = view.shown.messages.iter().filter(|message| message.seq.is_some());
+        let shown: Vec<Message> = stored.cloned().map(without_name).collect();
+        compare(device, &format!("the timeline of {id}, thread {thread:?}"), &shown, &expected)?;
+    }
+
+    for (id, list) in &device.screen.thread_lists {
+        let shown = list.threads.iter().cloned();
+        let shown =
+            shown.map(|thread| Thread { message: thread.message.map(without_details), ..thread });
+        let expected = truth::threads(outside, user, id)?.into_iter().map(|mut thread| {
+            let root = thread.message.take().and_then(|root| Message::from_history(user, id, root));
+            Thread { root: thread.root, message: root.map(without_details), summary: thread.into() }
+        });
+        let what = format!("the threads of {id}");
+        compare(device, &what, &shown.collect::<Vec<_>>(), &expected.collect())?;
+    }
+    Ok(())
+}
+
+/// A peer's new name is not pushed, so this holds only after a sync.
+pub(crate) fn check_titles(outside: &Environment, device: &Device) -> Result<(), Violation> {
+    for state in truth::conversations(outside, device.user)? {
+        let shown = device.store.conversation(&state.id)?.map(|conversation| conversation.title);
+        compare(device, "a title", &shown, &Some(state.title))?;
+    }
+    Ok(())
+}
+
+/// Leaves out a peer's name. A peer's cursors are reduced to the newest of the user's messages that
+/// they reach, since the client cannot tell whether the peer's own last message moved them.
+fn comparable(outside: &Environment, user: &str, conversation: Conversation) -> Conversation {
+    let newest_own = |cursor: u64| {
+        let messages = outside.server.log.messages().filter(|(id, _)| *id == conversation.id);
+        let own = messages.map(|(_, message)| message).filter(|message| message.sender == user);
+        own.map(|message| message.seq).filter(|seq| *seq <= cursor).max().unwrap_or(0)
+    };
+    let peer_read = newest_own(conversation.peer_read);
+    let peer_delivered = newest_own(conversation.peer_delivered);
+
+    let title = if conversation.peer.is_some() { String::new() } else { conversation.title };
+    Conversation {
+        title,
+        peer_read,
+        peer_delivered,
+        last: conversation.last.map(without_details),
+        ..conversation
+    }
+}
+
+/// The server does not announce the new name of a stranger.
+fn without_name(message: Message) -> Message {
+    Message { sender_name: String::new(), ..message }
+}
+
+/// For lists, which show no thread under a message.
+fn without_details(message: Message) -> Message {
+    Message { thread: None, ..without_name(message) }
+}
+
+/// The evidence is the first line that differs, with a few before it.
+fn compare<T: Debug + PartialEq>(
+    device: &Device,
+    what: &str,
+    shown: &T,
+    expected: &T,
+) -> Result<(), Violation> {
+    Rule::ViewsEqual.check(shown == expected, || {
+        let shown = format!("{shown:#?}");
+        let expected = format!("{expected:#?}");
+        let equal =
+            shown.lines().zip(expected.lines()).take_while(|(one, other)| one == other).count();
+        let excerpt = |text: &str| {
+            text.lines()
+                .skip(equal.saturating_sub(4))
+                .take(12)
+                .map(str::trim)
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        format!(
+            "{what} on {}\n  shown:  {}\n  server: {}",
+            device.name,
+            excerpt(&shown),
+            excerpt(&expected)
+        )
+    })
+}

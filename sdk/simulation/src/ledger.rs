@@ -1,0 +1,38 @@
+//! What the users were promised. It is kept outside the devices, so that a kill does not touch it.
+
+use std::collections::BTreeSet;
+
+use sdk_core::ids::Cmid;
+
+use crate::{Chat, DeviceName};
+
+/// An action that counts once its commit has succeeded.
+#[derive(Clone, Debug)]
+pub(crate) enum Promise {
+    /// The message with this text will arrive.
+    Send { chat: Chat, cmid: Cmid, word: String },
+    /// The message need not arrive after all.
+    Discard(Cmid),
+    /// The conversation is read up to here.
+    Read { chat: Chat, seq: u64 },
+}
+
+/// What happened on the devices.
+#[derive(Debug, Default)]
+pub(crate) struct Ledger {
+    /// In the order of their commits.
+    pub(crate) promises: Vec<(DeviceName, Promise)>,
+    /// The messages that were shown as refused at some time, and so have lost their place.
+    pub(crate) refused: BTreeSet<Vec<u8>>,
+    /// The text of every message and edit.
+    pub(crate) words: Vec<String>,
+}
+
+impl Ledger {
+    /// A text that is in no other.
+    pub(crate) fn new_word(&mut self) -> String {
+        let word = format!("word{}x", self.words.len());
+        self.words.push(word.clone());
+        word
+    }
+}

@@ -1,0 +1,146 @@
+//! Everything that happens in a run. A script's `Debug` text is Rust, so it can become a test.
+
+/// `USER/NAME`. A device is installed when a step first names it.
+pub type DeviceName = &'static str;
+/// The id of a conversation.
+pub type Chat = &'static str;
+/// A message by its place in the device's timeline, 0 being the newest. An action on a message that
+/// the device does not have is left out.
+pub type Nth = usize;
+
+/// One thing that happens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// This many milliseconds pass.
+    Wait(u64),
+    /// The user of a device acts.
+    Act(DeviceName, Action),
+    /// A device or its connection fails.
+    Fail(DeviceName, Fault),
+    /// From now on, one stage of a node takes this many milliseconds.
+    Lag(usize, Stage, u64),
+    /// The back end sends this many messages at once, in the name of `cy`.
+    Burst(Chat, usize),
+    /// Retention removes all messages that are older than this many milliseconds.
+    Trim(u64),
+    /// A device gets a defect, which the checks must find.
+    Break(DeviceName, Defect),
+}
+
+/// What a user does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Sends a text.
+    Send(Chat),
+    /// Sends a file.
+    SendFile(Chat),
+    /// Sends a text that expires after this many milliseconds.
+    SendExpiring(Chat, u64),
+    /// Sends a text that mentions a user.
+    Mention(Chat, &'static str),
+    /// Replies in the thread of a message.
+    Reply(Chat, Nth),
+    /// Has the server send a text after this many milliseconds.
+    Schedule(Chat, u64),
+    /// Sends the newest failed message again.
+    Resend(Chat),
+    /// Gives up the newest message of the outbox.
+    Discard(Chat),
+    /// Edits one of the user's own messages.
+    Edit(Chat, Nth),
+    /// Recalls one of the user's own messages.
+    Recall(Chat, Nth),
+    /// Deletes a message for the user alone.
+    Hide(Chat, Nth),
+    /// Gives a reaction, or takes it back.
+    React(Chat, Nth),
+    /// Reads up to a message.
+    Read(Chat, Nth),
+    /// Reads the thread of one of the messages that have replies.
+    ReadThread(Chat, Nth),
+    /// Writes a draft.
+    WriteDraft(Chat),
+    /// Clears the history.
+    Clear(Chat),
+    /// Takes the conversation off the list.
+    Unlist(Chat),
+    /// Leaves a group.
+    Leave(Chat),
+    /// Invites a user to a group.
+    Invite(Chat, &'static str),
+    /// Blocks a user, or lifts the block.
+    Block(&'static str),
+    /// Changes the user's name.
+    Rename,
+    /// Opens a timeline, or shows a few older messages in it.
+    Open(Chat),
+    /// Opens the thread of one of the messages that have replies.
+    OpenThread(Chat, Nth),
+    /// Opens the thread of any message, as if to write the first reply.
+    BeginThread(Chat, Nth),
+    /// Opens the list of threads.
+    ListThreads(Chat),
+    /// Closes all views of a conversation.
+    Close(Chat),
+}
+
+/// What goes wrong with a device. Durations are in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// The application is killed, and started again after a time.
+    Kill(u64),
+    /// The next commit fails.
+    FailCommit,
+    /// The next upload is interrupted.
+    InterruptUpload,
+    /// The socket ends with the frames in it, and no other opens for a time.
+    Cut(u64),
+    /// The socket is cut and the next one goes to the other node, which cannot resume the session.
+    Move,
+    /// The socket carries nothing any more, and neither side is told.
+    BlackHole,
+    /// The socket carries only the client's frames.
+    Deafen,
+    /// From now on, frames take this long each way.
+    Latency(u64),
+    /// The client does not read for a time, so its queue on the server fills.
+    Stall(u64),
+    /// The next request is executed and not answered.
+    LoseResponse,
+    /// The next request is executed, and answered with `OutcomeUnknown`.
+    Doubt,
+    /// The next request is refused with `RateLimited`.
+    RateLimit,
+    /// The next sync is answered with `reset`.
+    Reset,
+}
+
+/// A stage of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// From a request to its entry in the log.
+    Propose,
+    /// From the log to the node's rows, which its reads see.
+    Apply,
+    /// From the rows to the pushes, which responses can thus overtake.
+    Push,
+    /// From a read of messages or threads to its response, which pushes can thus overtake.
+    ReadHistory,
+    /// The same for all other reads.
+    ReadState,
+}
+
+/// A mistake that a client could have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Defect {
+    /// The outbox is not stored.
+    ForgetsOutbox,
+    /// Each attempt to send has another `cmid`.
+    ChangesCmid,
+    /// The outbox is loaded in reverse.
+    ReversesOutbox,
+    /// Changes of messages are not stored.
+    IgnoresRevisions,
+    /// Unread counts are not stored.
+    ForgetsUnread,
+}

@@ -1,0 +1,145 @@
+//! The replicated log, and the state after its last entry, which is the truth of a run.
+
+use im_core::requests::{self, ChatRequest, RequestActor, output};
+use platform_http::Error;
+use proto::{
+    im::{
+        Action, Actor, Answer, ClientKey, Command, Credential, Event, Query, QueryKind, UserId,
+        account::{ContactRules, Settings},
+        command::AccountAction,
+    },
+    level::Level,
+    store::{Batch, Memory},
+    time::LogTime,
+};
+use sdk_core::{
+    Now,
+    pb::{self, client_frame::Body as Request, server_frame::Body as Response},
+};
+
+use crate::Violation;
+
+/// What a command changed.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub(super) batch: Batch,
+    pub(super) events: Vec<Event>,
+}
+
+/// All commands so far.
+#[derive(Debug, Default)]
+pub(crate) struct Log {
+    pub(super) entries: Vec<Entry>,
+    rows: Memory,
+}
+
+impl Log {
+    /// Three accounts, a group whose new members see no history, and one whose members see all.
+    pub(super) fn with_accounts(now: Now) -> Result<Self, Violation> {
+        let mut log = Self::default();
+        for user in ["ada", "bob", "cy"] {
+            let action = AccountAction::Create {
+                key: ClientKey([0; 16]),
+                credential: Credential::External,
+                profile: Box::default(),
+                rules: ContactRules::default(),
+            };
+            log.append_as_backend(now, Action::Account { user: user.parse()?, action })?;
+        }
+
+        for (id, kind) in [("team", pb::GroupKind::Private), ("open", pb::GroupKind::Community)] {
+            let create = pb::GroupCreate {
+                id: id.to_owned(),
+                name: id.to_uppercase(),
+                kind: kind.into(),
+                members: vec!["ada".to_owned(), "bob".to_owned()],
+                ..pb::GroupCreate::default()
+            };
+            log.execute(now, &"cy".parse()?, Request::GroupCreate(create))?;
+        }
+        Ok(log)
+    }
+
+    /// Answers a user's query from the newest state.
+    pub(crate) fn query(&self, now: Now, user: &str, body: Request) -> Result<Response, Violation> {
+        let user = user.parse()?;
+        Ok(query(&self.rows, now, &user, parse(&user, body)?)
+            .unwrap_or_else(|error| refusal(&error)))
+    }
+
+    /// Every message that was ever stored, as it was sent, with its conversation.
+    pub(crate) fn messages(&self) -> impl Iterator<Item = (String, pb::Message)> {
+        self.entries.iter().flat_map(|entry| &entry.events).filter_map(|event| match event {
+            Event::Message { conversation, message } => {
+                Some((conversation.to_string(), output::message(message)))
+            }
+            _ => None,
+        })
+    }
+
+    /// Appends a user's command, and returns its response.
+    pub(super) fn execute(
+        &mut self,
+        now: Now,
+        user: &UserId,
+        body: Request,
+    ) -> Result<Response, Error> {
+        let ChatRequest { action, about, .. } = parse(user, body)?;
+        let actor = Actor::User { user: user.clone(), session: None, epoch: None };
+        let reply = self.append(now, &Command { actor, action: action.ok_or(Error::Internal)? })?;
+        Ok(output::reply(reply, &about))
+    }
+
+    /// When housekeeping has work, in Unix milliseconds.
+    pub(super) fn next_due(&self, now: Now) -> Option<u64> {
+        let query = Query { viewer: None, kind: QueryKind::NextDue };
+        match state_chat::query(&self.rows, LogTime(now.unix_ms), &query) {
+            Ok(Answer::NextDue(due)) => due.map(|due| due.0),
+            _ => None,
+        }
+    }
+
+    pub(super) fn keep_house(&mut self, now: Now) -> Result<(), Error> {
+        while self.next_due(now).is_some_and(|due| due <= now.unix_ms) {
+            self.append_as_backend(now, Action::Expire { rows: u32::MAX })?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn configure(&mut self, now: Now, settings: Settings) -> Result<(), Error> {
+        self.append_as_backend(now, Action::Configure(settings))?;
+        self.keep_house(now)
+    }
+
+    fn append_as_backend(&mut self, now: Now, action: Action) -> Result<(), Error> {
+        self.append(now, &Command { actor: Actor::Backend { user: None }, action }).map(drop)
+    }
+
+    fn append(&mut self, now: Now, command: &Command) -> Result<proto::im::Reply, Error> {
+        let mut batch = Batch::new();
+        let output = state_chat::apply(&self.rows, LogTime(now.unix_ms), command, &mut batch)?;
+        self.rows.write(batch.clone());
+        self.entries.push(Entry { batch, events: output.events });
+        Ok(output.reply)
+    }
+}
+
+pub(super) fn parse(user: &UserId, body: Request) -> Result<ChatRequest, Error> {
+    let actor = RequestActor { user, key: ClientKey([0; 16]) };
+    requests::read(body, &actor)?.ok_or(Error::Unsupported("this request"))
+}
+
+pub(super) fn query(
+    rows: &Memory,
+    now: Now,
+    user: &UserId,
+    request: ChatRequest,
+) -> Result<Response, Error> {
+    let query = Query { viewer: Some(user.clone()), kind: request.ask.ok_or(Error::Internal)? };
+    let answer = state_chat::query(rows, LogTime(now.unix_ms), &query)?;
+    output::answer(&answer, &request.about, Level::MAX).ok_or(Error::Internal)
+}
+
+pub(super) fn refusal(error: &Error) -> Response {
+    Response::Error(output::error(error))
+}

@@ -1,0 +1,76 @@
+//! The network between a device and its node.
+
+use std::sync::Arc;
+
+use im_core::resume_buffer::ResumeBuffer;
+
+use crate::{
+    DeviceName, Fault,
+    agenda::{Agenda, Fifo},
+    device::DeviceEvent,
+};
+
+/// One way on a healthy network.
+const LATENCY_MS: u64 = 10;
+
+/// A device's way to the cluster, which outlasts its sockets.
+#[derive(Debug)]
+pub(super) struct Route {
+    pub(super) node: usize,
+    pub(super) latency_ms: u64,
+    /// No socket opens before this time.
+    pub(super) down_until_ms: u64,
+    /// The client reads nothing before this time.
+    pub(super) stalled_until_ms: u64,
+    /// Faults that wait for a request.
+    pub(super) pending: Vec<Fault>,
+}
+
+impl Route {
+    pub(super) const fn to(node: usize) -> Self {
+        Self {
+            node,
+            latency_ms: LATENCY_MS,
+            down_until_ms: 0,
+            stalled_until_ms: 0,
+            pending: Vec::new(),
+        }
+    }
+
+    /// Whether a fault was waiting. It is then used up.
+    pub(super) fn take(&mut self, fault: Fault) -> bool {
+        let place = self.pending.iter().position(|pending| *pending == fault);
+        place.map(|place| self.pending.remove(place)).is_some()
+    }
+}
+
+/// A socket, until the server has noticed its end.
+#[derive(Debug)]
+pub(super) struct Socket {
+    pub(super) id: u64,
+    pub(super) device: DeviceName,
+    pub(super) node: usize,
+    /// After the handshake: its session, and its number among that session's sockets.
+    pub(super) session: Option<(Arc<ResumeBuffer>, u64)>,
+    pub(super) loses_uplink: bool,
+    pub(super) loses_downlink: bool,
+    pub(super) uplink: Fifo,
+    pub(super) downlink: Fifo,
+}
+
+impl Socket {
+    pub(super) fn tell_client(&mut self, agenda: &mut Agenda, latency_ms: u64, event: SocketEvent) {
+        if !self.loses_downlink {
+            let delay_ms = self.downlink.delay(agenda, latency_ms);
+            agenda.for_device(delay_ms, self.device, DeviceEvent::Socket(self.id, event));
+        }
+    }
+}
+
+/// What a client hears of its socket.
+#[derive(Debug)]
+pub(crate) enum SocketEvent {
+    Opened,
+    Frame(Vec<u8>),
+    Closed(Option<u16>),
+}

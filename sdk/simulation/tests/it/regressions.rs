@@ -1,0 +1,123 @@
+//! Races that a sweep meets too rarely. Ada's phone begins on node 0, and the others on node 1.
+
+use sdk_simulation::{Action::*, Fault::*, RunOptions, Stage::*, Step, Step::*, run};
+
+use crate::{ADA, ADA_LAPTOP, BOB, CY, OPEN, PRIVATE, TEAM, failure_of};
+
+/// Runs the lines of a script, with two seconds after each.
+#[track_caller]
+fn assert_passes(lines: &[&[Step]]) {
+    let script: Vec<Step> =
+        lines.iter().flat_map(|line| [line, &[Wait(2_000)][..]].concat()).collect();
+    if let Some(failure) = failure_of(&script, None) {
+        panic!("{failure}");
+    }
+}
+
+#[test]
+fn a_scheduled_message_of_the_peer_is_no_read_receipt() {
+    assert_passes(&[&[Act(ADA, Send(PRIVATE)), Act(BOB, Schedule(PRIVATE, 3_000))]]);
+}
+
+#[test]
+fn an_open_thread_that_has_ended_is_not_asked_for_for_ever() {
+    assert_passes(&[
+        &[Act(ADA, Send(OPEN))],
+        &[Act(ADA, Reply(OPEN, 0))],
+        &[Trim(1_000), Act(ADA, OpenThread(OPEN, 0))],
+    ]);
+}
+
+#[test]
+fn a_thread_without_replies_is_not_listed() {
+    assert_passes(&[
+        &[Act(ADA, Send(OPEN))],
+        &[Act(ADA, BeginThread(OPEN, 0)), Act(ADA, ListThreads(OPEN))],
+    ]);
+}
+
+#[test]
+fn a_late_page_does_not_bring_cleared_threads_back() {
+    assert_passes(&[
+        &[Act(ADA, Send(OPEN))],
+        &[Act(ADA, Reply(OPEN, 0))],
+        &[Lag(0, ReadHistory, 1_000), Act(ADA, ListThreads(OPEN)), Wait(50), Act(ADA, Clear(OPEN))],
+    ]);
+}
+
+#[test]
+fn a_page_from_before_a_reset_does_not_bring_a_hidden_message_back() {
+    assert_passes(&[
+        &[Act(ADA_LAPTOP, Send(OPEN))],
+        &[Lag(0, ReadHistory, 3_000), Act(ADA, Open(OPEN))],
+        &[Fail(ADA, Reset), Act(ADA_LAPTOP, Hide(OPEN, 0))],
+    ]);
+}
+
+#[test]
+fn a_late_push_does_not_bring_a_hidden_message_to_a_new_device() {
+    assert_passes(&[
+        &[Lag(0, Push, 4_500), Lag(0, ReadState, 400), Act(ADA_LAPTOP, Send(OPEN))],
+        &[Act(ADA_LAPTOP, Hide(OPEN, 0))],
+        &[Act(ADA, Open(OPEN))],
+    ]);
+}
+
+#[test]
+fn what_a_lagging_node_lacked_is_fetched_from_the_next() {
+    assert_passes(&[
+        &[Act(ADA, Open(OPEN))],
+        &[Lag(1, Apply, 7_000), Burst(OPEN, 1)],
+        &[Lag(1, Apply, 9_000), Burst(OPEN, 1), Wait(10), Burst(TEAM, 1), Fail(ADA, Cut(0))],
+        &[Fail(ADA, Move), Wait(2_000)],
+        &[Fail(ADA, Move)],
+    ]);
+}
+
+#[test]
+fn a_block_ends_a_mention_in_a_group_of_two() {
+    assert_passes(&[
+        &[Act(CY, Leave(TEAM)), Act(ADA, Close(TEAM))],
+        &[Act(BOB, Mention(TEAM, "ada"))],
+        &[Burst(OPEN, 1), Fail(ADA, Cut(0))],
+        &[Act(ADA, Block("bob"))],
+    ]);
+}
+
+#[test]
+fn cleared_replies_return_with_a_new_membership() {
+    assert_passes(&[
+        &[Act(ADA_LAPTOP, Send(OPEN)), Act(BOB, Open(OPEN))],
+        &[Act(BOB, Reply(OPEN, 0)), Act(ADA, Close(OPEN))],
+        &[Act(ADA, OpenThread(OPEN, 0)), Burst(OPEN, 51)],
+        &[Act(ADA, Clear(OPEN))],
+        &[Fail(ADA, Cut(3_000)), Act(ADA_LAPTOP, Leave(OPEN))],
+        &[Act(BOB, Invite(OPEN, "ada"))],
+    ]);
+}
+
+#[test]
+fn a_recall_during_the_first_pull_is_fetched() {
+    assert_passes(&[
+        &[Act(BOB, Send(OPEN))],
+        &[Lag(0, ReadHistory, 3_000), Act(ADA, Open(OPEN))],
+        &[Act(BOB, Recall(OPEN, 0))],
+    ]);
+}
+
+#[test]
+fn a_slow_reader_fetches_what_the_server_folded_into_hints() {
+    assert_passes(&[
+        &[Act(BOB, Send(OPEN)), Act(ADA, Open(OPEN))],
+        &[Fail(ADA, Stall(3_000)), Burst(OPEN, 270), Act(BOB, Recall(OPEN, 0))],
+    ]);
+}
+
+#[test]
+fn a_last_word_goes_before_the_leaving() {
+    let script = [Act(ADA, Send(TEAM)), Act(ADA, Leave(TEAM))];
+    let report = run(&script, RunOptions { kill_at: None, trace: true });
+
+    assert_eq!(report.result, Ok(()));
+    assert!(report.trace.iter().any(|line| line.contains(r#""sent":"#)), "{:#?}", report.trace);
+}

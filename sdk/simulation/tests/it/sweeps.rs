@@ -1,0 +1,69 @@
+//! Generated scripts.
+
+use std::ops::Range;
+
+use sdk_simulation::{RunOptions, generate, run, shrink};
+
+use crate::failure_of;
+
+/// A sweep stops after this many failures, since shrinking takes long.
+const FAILURES_MAX: usize = 14;
+
+fn seeds(default: Range<u64>) -> Range<u64> {
+    let Ok(text) = std::env::var("SEEDS") else { return default };
+    let (first, end) = text.split_once("..").expect("SEEDS is FIRST..END");
+    first.parse().expect("SEEDS begins with a number")
+        ..end.parse().expect("SEEDS ends with a number")
+}
+
+fn how_to_repeat(seed: u64, test: &str) -> String {
+    let end = seed + 1;
+    format!(
+        "seed {seed} fails. Repeat it: SEEDS={seed}..{end} TRACE=1 cargo test -p sdk-simulation {test}"
+    )
+}
+
+#[test]
+fn clients_converge_after_faults() {
+    let failures = seeds(0..20).filter_map(|seed| {
+        let script = generate(seed, 20);
+        let violation = run(&script, RunOptions::default()).result.err()?;
+
+        let script = shrink(script, violation.rule);
+        println!("seed {seed} fails");
+        let failure = failure_of(&script, None).unwrap_or(violation);
+        Some(format!("{}\n{script:?}\n{failure}", how_to_repeat(seed, "converge")))
+    });
+
+    let failures: Vec<String> = failures.take(FAILURES_MAX).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn no_message_is_lost_doubled_or_reordered_by_a_kill_at_any_step() {
+    for seed in seeds(0..1) {
+        let script = generate(seed, 12);
+        let outputs = run(&script, RunOptions::default()).outputs;
+        println!("seed {seed}: {outputs} kills");
+
+        // The last run has no kill.
+        for step in 0..=outputs {
+            if let Some(failure) = failure_of(&script, Some(step)) {
+                panic!(
+                    "{}\n{script:?}\nKilled at {step}, {failure}",
+                    how_to_repeat(seed, "a_kill")
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_script_always_runs_alike() {
+    let script = generate(1, 30);
+    let options = RunOptions { kill_at: None, trace: true };
+    let report = run(&script, options);
+
+    assert!(report.trace.len() > script.len());
+    assert_eq!(run(&script, options), report);
+}
