@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use sdk_core::{
     SeqRanges,
+    ids::Cmid,
     model::{Message, Thread, ThreadList, Timeline},
     pb,
     record::{ConversationRecord, OutgoingRecord, SendOutcome},
@@ -53,6 +54,15 @@ impl Store {
             stored.and_then(|own| Message::from_history(&self.user, conversation, own));
         self.add_details(&mut message)?;
         Ok(message)
+    }
+
+    /// A message of the outbox, while it is there.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn outgoing(&self, cmid: Cmid) -> Result<Option<Message>, StoreError> {
+        let record = self.record("SELECT record FROM outgoing WHERE cmid = ?", [cmid])?;
+        Ok(record.map(|record| Message::from_outbox(&self.user, record)))
     }
 
     /// The `count` threads of a conversation that have the newest replies.

@@ -1,0 +1,330 @@
+//! Sending, changing and finding messages, and the user's settings of conversations.
+
+use std::path::Path;
+
+use sdk_core::{
+    Draft, Topic, ids,
+    model::{Content, Message, SendOptions, SendState, SettingsChange},
+    pb::{self, client_frame::Body as Request, server_frame::Body as Response},
+};
+
+use super::{next_page, unexpected};
+use crate::{Client, Error, clock, files, folder, view::Lookup};
+
+/// The most results of a local search.
+const FOUND_MAX: u32 = 1_000;
+/// The server's limit for a search. It holds for the store too, so that both take the same.
+const WORDS_BYTES_MAX: usize = 128;
+
+/// A page of the server's search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchPage {
+    /// The newest first.
+    pub messages: Vec<Message>,
+    /// The `after` of the next page. An empty page may have one too.
+    pub next: Option<String>,
+}
+
+impl Client {
+    /// Puts a message into the outbox, and returns its id once it is safe on the device. The
+    /// timeline shows what becomes of it.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id or the kind of content, and [`Error::Full`].
+    pub async fn send(
+        &self,
+        conversation: &str,
+        content: Content,
+        options: SendOptions,
+    ) -> Result<String, Error> {
+        self.enqueue(clock::new_cmid()?, conversation, Draft::Content(content), options).await
+    }
+
+    /// [`Self::send`] for plain text.
+    ///
+    /// # Errors
+    /// Those of [`Self::send`].
+    pub async fn send_text(&self, conversation: &str, text: &str) -> Result<String, Error> {
+        let content = Content::Text { text: text.to_owned() };
+        self.send(conversation, content, SendOptions::default()).await
+    }
+
+    /// [`Self::send`] for a file, which is copied first. The server makes an image, a voice message
+    /// or a video of it by its content.
+    ///
+    /// # Errors
+    /// Also [`Error::Invalid`] if the file cannot be read.
+    pub async fn send_file(
+        &self,
+        conversation: &str,
+        path: &Path,
+        name: &str,
+        options: SendOptions,
+    ) -> Result<String, Error> {
+        let cmid = clock::new_cmid()?;
+        let copy = self.0.folder.outbox_file(&cmid);
+        let paths = (path.to_owned(), copy.clone());
+        let copying =
+            self.0.runtime.spawn_blocking(move || files::copy_to_outbox(&paths.0, &paths.1));
+
+        let sending = async {
+            let bytes = copying.await.map_err(|_| Error::Closed)??;
+            let draft = Draft::File { name: name.to_owned(), bytes };
+            self.enqueue(cmid, conversation, draft, options).await
+        };
+        sending.await.inspect_err(|_| folder::remove_file(&copy))
+    }
+
+    /// Waits until the message with this id has left the outbox, however long that takes.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] if it has failed.
+    pub async fn wait_until_sent(&self, id: &str) -> Result<(), Error> {
+        let cmid = ids::parse_cmid(id)?;
+        let found = self.call(move |driver| driver.read(|session| session.store.outgoing(cmid)));
+        let Some(message) = found.await? else { return Ok(()) };
+
+        let states = self.observe(Lookup {
+            key: cmid,
+            topics: vec![Topic::Messages(message.conversation)],
+            read: |cmid, session| Ok(session.store.outgoing(*cmid)?.map(|message| message.state)),
+            add_interests: |_, _, _| {},
+        });
+        let states = states.await?;
+        loop {
+            match states.next().await.ok_or(Error::Closed)? {
+                None | Some(SendState::Sent) => return Ok(()),
+                Some(SendState::Failed { failure }) => return Err(Error::Refused { failure }),
+                Some(SendState::Uploading { .. } | SendState::Sending) => {}
+            }
+        }
+    }
+
+    /// Sends a failed message again, behind those that wait.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if no failed message has this id.
+    pub async fn resend(&self, id: &str) -> Result<(), Error> {
+        let cmid = ids::parse_cmid(id)?;
+        self.act(move |core, now| core.resend(now, cmid)).await
+    }
+
+    /// Takes a waiting or failed message out of the outbox.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if it is not there, or has gone to the server.
+    pub async fn discard(&self, id: &str) -> Result<(), Error> {
+        let cmid = ids::parse_cmid(id)?;
+        self.act(move |core, _| core.discard(cmid)).await
+    }
+
+    /// Marks a conversation, or one of its threads, as read up to `seq` or else to its end.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id.
+    pub async fn mark_read(
+        &self,
+        conversation: &str,
+        thread: Option<u64>,
+        seq: Option<u64>,
+    ) -> Result<(), Error> {
+        let conversation = self.checked(conversation)?;
+        self.act(move |core, _| {
+            core.mark_read(&conversation, thread, seq);
+            Ok(())
+        })
+        .await
+    }
+
+    /// Changes the user's settings of a conversation, on all devices.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id, or a value beyond its limit.
+    pub async fn change_settings(
+        &self,
+        conversation: &str,
+        change: SettingsChange,
+    ) -> Result<(), Error> {
+        let conversation = conversation.to_owned();
+        self.act(move |core, _| core.change_settings(&conversation, change)).await
+    }
+
+    /// Keeps what the user began to write.
+    ///
+    /// # Errors
+    /// Those of [`Self::change_settings`].
+    pub async fn set_draft(&self, conversation: &str, text: &str) -> Result<(), Error> {
+        let change = SettingsChange { draft: Some(text.to_owned()), ..SettingsChange::default() };
+        self.change_settings(conversation, change).await
+    }
+
+    /// Reports that the user is typing, or has stopped. Call it on every key.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for the conversation's id.
+    pub async fn set_typing(&self, conversation: &str, typing: bool) -> Result<(), Error> {
+        let conversation = self.checked(conversation)?;
+        self.act(move |core, now| {
+            core.set_typing(now, &conversation, typing);
+            Ok(())
+        })
+        .await
+    }
+
+    /// The newest `count` messages on the device that have all of `words`, without case, whole or
+    /// as parts of longer ones.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] beyond 128 bytes of words or 1,000 results.
+    pub async fn search(
+        &self,
+        words: &str,
+        conversation: Option<&str>,
+        count: u32,
+    ) -> Result<Vec<Message>, Error> {
+        if words.len() > WORDS_BYTES_MAX {
+            return Err(Error::invalid("words", format!("have more than {WORDS_BYTES_MAX} bytes")));
+        }
+        if count > FOUND_MAX {
+            return Err(Error::invalid("count", format!("it is more than {FOUND_MAX}")));
+        }
+
+        let words = words.to_owned();
+        let conversation = conversation.map(|id| self.checked(id)).transpose()?;
+        self.call(move |driver| {
+            driver.read(|session| {
+                session.store.search(&words, conversation.as_deref(), count as usize)
+            })
+        })
+        .await
+    }
+
+    async fn enqueue(
+        &self,
+        cmid: ids::Cmid,
+        conversation: &str,
+        draft: Draft,
+        options: SendOptions,
+    ) -> Result<String, Error> {
+        let conversation = conversation.to_owned();
+        self.act(move |core, now| core.send(now, cmid, &conversation, draft, options)).await?;
+        Ok(hex::encode(cmid))
+    }
+
+    fn checked(&self, conversation: &str) -> Result<String, Error> {
+        ids::check_conversation(self.user(), conversation)?;
+        Ok(conversation.to_owned())
+    }
+}
+
+/// Each method here asks the server, and fails as [`Self::request`] does.
+#[expect(clippy::missing_errors_doc, reason = "the block's comment has them")]
+impl Client {
+    /// Replaces the content of the user's own message.
+    pub async fn edit(&self, conversation: &str, seq: u64, content: Content) -> Result<(), Error> {
+        let content = Some(content.try_into()?);
+        let edit = pb::Edit { conversation: conversation.to_owned(), seq, content };
+        self.perform(Request::Edit(edit)).await
+    }
+
+    /// Removes a message's content for everybody. A placeholder stays.
+    pub async fn recall(&self, conversation: &str, seq: u64) -> Result<(), Error> {
+        let how = pb::GoneHow::Recalled.into();
+        let withdraw = pb::Withdraw { conversation: conversation.to_owned(), seq, how };
+        self.perform(Request::Withdraw(withdraw)).await
+    }
+
+    /// Deletes a message for the user alone.
+    pub async fn hide(&self, conversation: &str, seq: u64) -> Result<(), Error> {
+        let hide = pb::HideMessages { conversation: conversation.to_owned(), seqs: vec![seq] };
+        self.perform(Request::HideMessages(hide)).await
+    }
+
+    /// Gives a reaction, or takes it back.
+    pub async fn react(
+        &self,
+        conversation: &str,
+        seq: u64,
+        reaction: &str,
+        on: bool,
+    ) -> Result<(), Error> {
+        let conversation = conversation.to_owned();
+        let react = pb::React { conversation, seq, reaction: reaction.to_owned(), remove: !on };
+        self.perform(Request::React(react)).await
+    }
+
+    /// Pins a message for everybody, or unpins it.
+    pub async fn pin_message(&self, conversation: &str, seq: u64, on: bool) -> Result<(), Error> {
+        let pin = pb::PinMessage { conversation: conversation.to_owned(), seq, unpin: !on };
+        self.perform(Request::PinMessage(pin)).await
+    }
+
+    /// Follows a thread, so that its replies count as unread, or stops following it.
+    pub async fn follow_thread(
+        &self,
+        conversation: &str,
+        root: u64,
+        on: bool,
+    ) -> Result<(), Error> {
+        let follow =
+            pb::ThreadFollow { conversation: conversation.to_owned(), root, unfollow: !on };
+        self.perform(Request::ThreadFollow(follow)).await
+    }
+
+    /// Takes a conversation off the list until its next message. `clear` also deletes its history
+    /// for the user.
+    pub async fn hide_conversation(&self, conversation: &str, clear: bool) -> Result<(), Error> {
+        let conversation = conversation.to_owned();
+        let hide = pb::ConversationHide { conversation, clear, keep_listed: false };
+        self.perform(Request::ConversationHide(hide)).await
+    }
+
+    /// Has the server send a message at a time in Unix milliseconds, and returns its id.
+    pub async fn schedule(
+        &self,
+        conversation: &str,
+        content: Content,
+        options: SendOptions,
+        at: u64,
+    ) -> Result<String, Error> {
+        let cmid = clock::new_cmid()?;
+        let send = pb::Send {
+            to: Some(pb::send::To::Conversation(conversation.to_owned())),
+            cmid: cmid.to_vec().into(),
+            content: Some(content.try_into()?),
+            options: Some(options.into()),
+        };
+
+        self.perform(Request::Schedule(pb::Schedule { send: Some(send), at })).await?;
+        Ok(hex::encode(cmid))
+    }
+
+    /// Removes a scheduled message that has not been sent.
+    pub async fn cancel_scheduled(&self, id: &str) -> Result<(), Error> {
+        let cmid = ids::parse_cmid(id)?.to_vec().into();
+        self.perform(Request::ScheduledCancel(pb::ScheduledCancel { cmid })).await
+    }
+
+    /// [`Self::search`] in the whole history, a page at a time.
+    pub async fn search_server(
+        &self,
+        words: &str,
+        conversation: Option<&str>,
+        after: Option<&str>,
+    ) -> Result<SearchPage, Error> {
+        let search = pb::Search {
+            words: words.to_owned(),
+            conversation: conversation.unwrap_or_default().to_owned(),
+            after: after.unwrap_or_default().to_owned(),
+            ..pb::Search::default()
+        };
+        let Response::Found(found) = self.request(Request::Search(search)).await? else {
+            return unexpected();
+        };
+
+        let messages = found.messages.into_iter().filter_map(|found| {
+            Message::from_history(self.user(), &found.conversation, found.message?)
+        });
+        Ok(SearchPage { messages: messages.collect(), next: next_page(found.next) })
+    }
+}

@@ -1,0 +1,152 @@
+//! Uploads by tus 1.0.0, which go on where an earlier attempt ended.
+
+use std::{
+    fs,
+    io::{self, SeekFrom},
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use base64::{Engine as _, prelude::BASE64_STANDARD};
+use reqwest::{Method, RequestBuilder, Response, StatusCode, header};
+use sdk_core::{UploadOutcome, ids::Cmid, model::Failure, pb, record::UploadRecord};
+use tokio::{
+    fs::File,
+    io::{AsyncReadExt as _, AsyncSeekExt as _},
+    sync::mpsc,
+};
+
+use crate::{Error, error::code, folder, server, tokens::Tokens};
+
+/// It is within nginx's default limit for a request's body.
+const CHUNK_BYTES: u64 = 1_000_000;
+/// The server keeps what has arrived by then, so a slow link gets on too.
+const CHUNK_TIMEOUT: Duration = Duration::from_mins(1);
+
+/// What an upload reports.
+#[derive(Debug)]
+pub(crate) enum UploadEvent {
+    /// The server has this many bytes.
+    Progress(u64),
+    Outcome(UploadOutcome),
+}
+
+/// One attempt to upload a file of the outbox.
+pub(crate) struct Upload {
+    pub(crate) tokens: Arc<Tokens>,
+    pub(crate) cmid: Cmid,
+    pub(crate) record: UploadRecord,
+    pub(crate) path: PathBuf,
+    pub(crate) events: mpsc::Sender<(Cmid, UploadEvent)>,
+}
+
+impl Upload {
+    pub(crate) async fn run(self) {
+        let outcome = match self.transfer().await {
+            Ok(content) => UploadOutcome::Done(Box::new(content)),
+            Err(error) if error.has_code(code::UPLOAD_OUT_OF_STEP) => UploadOutcome::Interrupted,
+            Err(Error::Refused { failure: Failure { code, name, message } }) => {
+                UploadOutcome::Failed(pb::Error { code, name, message, ..pb::Error::default() })
+            }
+            Err(error) => {
+                tracing::info!(%error, "an upload was interrupted");
+                UploadOutcome::Interrupted
+            }
+        };
+        self.report(UploadEvent::Outcome(outcome)).await;
+    }
+
+    async fn transfer(&self) -> Result<pb::Content, Error> {
+        let mut file = File::open(&self.path).await.map_err(unreadable)?;
+        let (id, mut offset) = match self.find().await? {
+            Some(found) => found,
+            None => (self.create().await?, 0),
+        };
+
+        while offset < self.record.bytes {
+            self.report(UploadEvent::Progress(offset)).await;
+            let length = CHUNK_BYTES.min(self.record.bytes - offset);
+            let chunk = read_chunk(&mut file, offset, length).await.map_err(unreadable)?;
+
+            let request = self.tus(Method::PATCH, &["uploads", &id]).await?;
+            let request = request
+                .timeout(CHUNK_TIMEOUT)
+                .header("Upload-Offset", offset)
+                .header(header::CONTENT_TYPE, "application/offset+octet-stream")
+                .body(chunk);
+            server::check(self.tokens.send(request).await?).await?;
+            offset += length;
+        }
+        super::describe(&self.tokens, &id).await
+    }
+
+    /// The id and offset of the earlier upload, if the server still has it.
+    async fn find(&self) -> Result<Option<(String, u64)>, Error> {
+        let Some(id) = &self.record.id else { return Ok(None) };
+        let response = self.tokens.send(self.tus(Method::HEAD, &["uploads", id]).await?).await?;
+        if let StatusCode::NOT_FOUND | StatusCode::GONE = response.status() {
+            return Ok(None);
+        }
+
+        let offset = header_text(&server::check(response).await?, "Upload-Offset")?;
+        Ok(Some((id.clone(), offset.parse().map_err(Error::unreachable)?)))
+    }
+
+    async fn create(&self) -> Result<String, Error> {
+        let metadata = format!("filename {}", BASE64_STANDARD.encode(&self.record.name));
+        let request = self.tus(Method::POST, &["uploads"]).await?;
+        let request = request
+            .header("Upload-Length", self.record.bytes)
+            .header("Upload-Metadata", metadata)
+            .header(header::CONTENT_LENGTH, 0);
+
+        let response = server::check(self.tokens.send(request).await?).await?;
+        let location = header_text(&response, "Location")?;
+        let id = location.rsplit('/').next().unwrap_or_default().to_owned();
+        self.report(UploadEvent::Outcome(UploadOutcome::Created(id.clone()))).await;
+        Ok(id)
+    }
+
+    async fn tus(&self, method: Method, path: &[&str]) -> Result<RequestBuilder, Error> {
+        Ok(self.tokens.server.rest(method, path).await?.header("Tus-Resumable", "1.0.0"))
+    }
+
+    async fn report(&self, event: UploadEvent) {
+        drop(self.events.send((self.cmid, event)).await);
+    }
+}
+
+/// Copies a file so that it outlasts a power failure, and returns its size. It blocks.
+pub(crate) fn copy_to_outbox(source: &Path, copy: &Path) -> Result<u64, Error> {
+    let invalid = |cause: &dyn std::fmt::Display| {
+        Error::invalid("path", format!("{} cannot be read: {cause}", source.display()))
+    };
+    if !fs::metadata(source).map_err(|error| invalid(&error))?.is_file() {
+        return Err(invalid(&"it is no regular file"));
+    }
+
+    let mut original = fs::File::open(source).map_err(|error| invalid(&error))?;
+    let mut file = fs::File::create(copy)?;
+    let bytes = io::copy(&mut original, &mut file)?;
+    file.sync_all()?;
+    folder::sync_name(copy)?;
+    Ok(bytes)
+}
+
+async fn read_chunk(file: &mut File, offset: u64, length: u64) -> io::Result<Vec<u8>> {
+    let mut chunk = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+    file.seek(SeekFrom::Start(offset)).await?;
+    file.read_exact(&mut chunk).await?;
+    Ok(chunk)
+}
+
+fn header_text(response: &Response, name: &str) -> Result<String, Error> {
+    let text = response.headers().get(name).and_then(|value| value.to_str().ok());
+    text.map(String::from).ok_or_else(|| Error::unreachable(format!("its response has no {name}")))
+}
+
+fn unreadable(error: io::Error) -> Error {
+    let message = format!("the copy of the file cannot be read: {error}");
+    Error::Refused { failure: Failure { code: 0, name: "FileUnreadable".to_owned(), message } }
+}

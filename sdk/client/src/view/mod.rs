@@ -1,0 +1,93 @@
+//! Values that the application observes.
+
+mod queries;
+mod registry;
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+
+use sdk_core::model::Event;
+use tokio::sync::{Mutex, Notify, broadcast, mpsc, watch};
+
+pub(crate) use self::{
+    queries::{ConversationsQuery, Lookup, StatusQuery, ThreadsQuery, TimelineQuery},
+    registry::{Query, Views},
+};
+use crate::{
+    Error,
+    driver::{self, Job},
+};
+
+/// A value that stays current for as long as the view is open. The client fetches what it lacks.
+///
+/// Dropping the view closes it. While the client is suspended, it keeps its last value.
+#[derive(Debug)]
+pub struct View<T> {
+    id: u64,
+    latest: watch::Receiver<T>,
+    /// It knows what [`Self::next`] has returned.
+    cursor: Mutex<watch::Receiver<T>>,
+    is_closed: Arc<AtomicBool>,
+    on_close: Arc<Notify>,
+    jobs: mpsc::WeakSender<Job>,
+}
+
+impl<T: Clone> View<T> {
+    /// The present value.
+    #[must_use]
+    pub fn current(&self) -> T {
+        self.latest.borrow().clone()
+    }
+
+    /// The present value at the first call, and then the next one that differs. A slow caller skips
+    /// values. `None` means that the view or the client is closed.
+    pub async fn next(&self) -> Option<T> {
+        let mut cursor = self.cursor.lock().await;
+        cursor.changed().await.ok()?;
+        Some(cursor.borrow_and_update().clone())
+    }
+}
+
+impl<T> View<T> {
+    /// Extends a list by `count` rows: more conversations or threads, or older messages. Those that
+    /// only the server has follow as a later value.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for a view that has no pages, and [`Error::Full`].
+    pub async fn load_more(&self, count: u32) -> Result<(), Error> {
+        let id = self.id;
+        let jobs = self.jobs.upgrade().ok_or(Error::Closed)?;
+        driver::call(&jobs, move |driver| driver.extend_view(id, count as usize)).await
+    }
+
+    /// Stops observing, for languages that cannot drop a value.
+    pub fn close(&self) {
+        self.is_closed.store(true, Ordering::Release);
+        self.on_close.notify_one();
+    }
+}
+
+impl<T> Drop for View<T> {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+/// What happens once, from the moment at which this was made.
+#[derive(Debug)]
+pub struct Events(pub(crate) Mutex<broadcast::Receiver<Event>>);
+
+impl Events {
+    /// The next event, or `None` when the client is closed. A slow caller misses the oldest.
+    pub async fn next(&self) -> Option<Event> {
+        let mut events = self.0.lock().await;
+        loop {
+            match events.recv().await {
+                Err(broadcast::error::RecvError::Lagged(_)) => {}
+                event => return event.ok(),
+            }
+        }
+    }
+}
