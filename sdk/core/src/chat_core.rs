@@ -189,6 +189,10 @@ impl ChatCore {
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.sync.on_connected();
                 self.people.on_connected(resumed);
+                if !resumed {
+                    // Pushes were missed, and revisions do not name a thread whose root is out of sight.
+                    self.threads.clear();
+                }
             }
             Some(Incoming::Response { rid, body }) => self.on_response(rid, body),
             Some(Incoming::Push(body)) => self.on_push(body),

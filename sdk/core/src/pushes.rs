@@ -52,6 +52,10 @@ impl ChatCore {
     fn on_message(&mut self, id: &str, message: pb::Message) {
         self.on_typing(id, &message.sender, false);
         let needs_server = self.needs_server_to_count(id, &message);
+        if let Some(root) = thread_of(&message) {
+            self.threads.invalidate(&ThreadId { conversation: id.to_owned(), root });
+        }
+
         let record = self.conversations.ensure(id);
         let seq = message.seq;
 
@@ -77,9 +81,6 @@ impl ChatCore {
 
         if !is_next || needs_server {
             self.conversations.mark_stale(id);
-        }
-        if let Some(root) = thread_of(&message) {
-            self.threads.invalidate(&ThreadId { conversation: id.to_owned(), root });
         }
 
         self.update(id, Update::Message(Box::new(message.clone())));
@@ -127,6 +128,10 @@ impl ChatCore {
         }
         if changed {
             self.history.request_revisions(id);
+        }
+        if is_behind || !changed {
+            // Any of the messages that were left out may be a reply.
+            self.threads.forget(id);
         }
         // Stored messages show by their revisions whether the list is affected.
         if is_behind || (changed && !has_messages) {
