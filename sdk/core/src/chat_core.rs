@@ -75,7 +75,7 @@ impl ChatCore {
             dispatcher: Dispatcher::default(),
             interests: Interests::default(),
             sync: SyncState::new(stored.progress),
-            history: HistoryWork::new(&stored.conversations),
+            history: HistoryWork::default(),
             conversations: Conversations::new(stored.conversations),
             threads: ThreadWork::default(),
             outbox: Outbox::new(stored.outgoing),
@@ -188,6 +188,7 @@ impl ChatCore {
                 // The sync goes first, since it finds out whether this node is behind the last one.
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.sync.on_connected();
+                self.history.on_connected(self.conversations.iter());
                 self.people.on_connected(resumed);
                 if !resumed {
                     // Pushes were missed, and revisions do not name a thread whose root is out of sight.

@@ -31,12 +31,15 @@ pub(crate) struct HistoryWork {
 }
 
 impl HistoryWork {
-    pub(crate) fn new(records: &[ConversationRecord]) -> Self {
+    /// Finds the revisions that a kill has left unfetched, or that a lagging node did not have.
+    pub(crate) fn on_connected<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a ConversationRecord>,
+    ) {
         let is_behind = |record: &&ConversationRecord| {
             record.cached_revision.is_some_and(|own| own < record.state.revision)
         };
-        let behind = records.iter().filter(is_behind).map(|record| record.state.id.clone());
-        Self { revisions_due: behind.collect(), prefetch: BTreeSet::new() }
+        self.revisions_due.extend(records.filter(is_behind).map(|record| record.state.id.clone()));
     }
 
     pub(crate) fn request_revisions(&mut self, id: &str) {

@@ -168,6 +168,9 @@ impl ChatCore {
         record.is_stale = is_stale;
         record.counts_unread |= state.unread > 0;
         let before = std::mem::replace(&mut record.state, state);
+        // Nothing else in a snapshot shows that its node lacks a receipt.
+        updates
+            .push(Update::PeerCursors { read: before.peer_read, delivered: before.peer_delivered });
         updates.iter().for_each(|update| update.apply(&self.user, record));
 
         let has_gone_back = has_gone_back(&before, &record.state);
@@ -311,5 +314,5 @@ fn has_gone_back(before: &pb::Conversation, now: &pb::Conversation) -> bool {
         before.last.as_ref().zip(now.last.as_ref()).is_some_and(|(old, new)| {
             old.seq == new.seq && (old.at, &old.cmid) != (new.at, &new.cmid)
         });
-    now.head < before.head || now.revision < before.revision || is_replaced
+    now.head < before.head || now.revision < before.revision || now.at < before.at || is_replaced
 }
