@@ -28,6 +28,8 @@ const REFERENCE = { name: "reference", template: "reference.html", entry: "src/r
 const PLAYER = { entryPoints: { player: "src/player/main.ts" }, chunkNames: "assets/part-[hash]", splitting: true, loader: { ".css": "text" } };
 /** The service workers. Their names have no hash: browsers keep the address, and its folder bounds their scope. */
 const WORKERS = { "service-worker": "src/worker/main.ts", "watch-worker": "src/watch/worker.ts" };
+/** The lazy parts that the service worker keeps. The others are of little use without a network. */
+const OFFLINE_PARTS = /^src\/messages\/(view|contacts\/people|write\/attach)\.tsx?$/;
 /**
  * What a view may weigh until it can be used, in bytes of Brotli: its page, style and script, and the lazy `parts` that
  * it needs at once, named by their sources without an ending.
@@ -35,7 +37,8 @@ const WORKERS = { "service-worker": "src/worker/main.ts", "watch-worker": "src/w
 const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
   { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
-  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 60_000 },
+  // The chat client with its store, which the first screen is read from, is a third of it.
+  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 70_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
   { view: "embed", page: EMBED, parts: [], bytesMax: 5_000 },
@@ -95,7 +98,6 @@ async function buildPages(out, pages, minify) {
   await rm(outdir, { recursive: true, force: true });
   const built = await Promise.all(pages.map((page) => buildPage(out, page, minify)));
   built.push((await build({ ...shared, ...PLAYER, outdir: out, minify, legalComments: "none", metafile: true })).metafile);
-  await build({ ...shared, entryPoints: WORKERS, outdir: out, format: "iife", minify });
   const outputs = built.flatMap((metafile) => Object.keys(metafile.outputs).map((path) => relative(out, path)));
   const inputs = built.flatMap((metafile) => Object.keys(metafile.inputs));
   const licences = await addAsset(outdir, "licences.txt", await licenceText(inputs));
@@ -104,6 +106,11 @@ async function buildPages(out, pages, minify) {
   const manifest = await addAsset(outdir, "page.webmanifest", manifestTemplate.replaceAll("{{icon}}", basename(icon)));
 
   const outputFiles = Object.assign({}, ...built.map((metafile) => metafile.outputs));
+  const offline = [...offlineFiles(outputFiles, pages[0]).map((path) => relative(out, path)), icon, manifest];
+  const version = createHash("sha256").update(offline.join()).digest("hex").slice(0, 8);
+  const define = { PAGE_FILES: JSON.stringify(offline), PAGE_VERSION: JSON.stringify(version) };
+  await build({ ...shared, entryPoints: WORKERS, outdir: out, format: "iife", minify, define });
+
   // The watch page loads them for a viewer who comes into the call.
   const callStyle = outputs.find((path) => path.startsWith(`assets/${PAGE.name}-`) && path.endsWith(".css"));
   const callScript = outputs.find((path) => path.startsWith("assets/onair-"));
@@ -117,6 +124,18 @@ async function buildPages(out, pages, minify) {
     }
   }
   return outputFiles;
+}
+
+/** The files that the messages view needs without a network, the page's script first. */
+function offlineFiles(outputs, page) {
+  const madeOf = (isWanted) => Object.keys(outputs).filter((path) => isWanted(outputs[path].entryPoint ?? ""));
+  const scripts = [...madeOf((source) => source === page.entry), ...madeOf((source) => OFFLINE_PARTS.test(source))];
+  const needed = [...new Set(scripts.flatMap((path) => [path, ...importsOf(outputs, path)]))];
+
+  // The texts of other languages are lazy parts of these.
+  const lazy = needed.flatMap((path) => outputs[path].imports.map((part) => part.path));
+  const texts = lazy.filter((path) => outputs[path]?.entryPoint?.startsWith("src/words/"));
+  return [...new Set([...needed, ...texts.flatMap((path) => [path, ...importsOf(outputs, path)]), ...madeOf((source) => source === page.style)])];
 }
 
 /** Prints what each view weighs, and fails the build for one that is over its budget. */

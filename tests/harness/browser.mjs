@@ -106,6 +106,12 @@ async function servePages() {
   return { server, origin: `http://127.0.0.1:${server.address().port}` };
 }
 
+/** Puppeteer's Chromium, with a profile that outlives it. It leads a process group of its own. */
+export function launchChromiumWithProfile(userDataDir) {
+  const launch = existsSync(CHROMIUM_SHELL) ? { executablePath: CHROMIUM_SHELL, headless: "shell" } : { executablePath: CHROMIUM.find(existsSync) };
+  return puppeteer.launch({ ...launch, userDataDir, args: CHROMIUM_ARGS, pipe: true });
+}
+
 export class Browser {
   /** The SDK's preset for cameras. */
   camera = "h720";

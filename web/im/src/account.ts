@@ -18,8 +18,8 @@ export interface LogIn {
 /** Where a login is kept between refreshes, and between visits if that is wanted. */
 export interface Keeper {
   get(): LogIn | undefined;
-  /** Undefined: the login is over. */
-  set(login: LogIn | undefined): void;
+  /** Undefined: the login is over. If it returns a promise, the new tokens are used only after that. */
+  set(login: LogIn | undefined): unknown;
   /** Where several programs share what is kept: lets them refresh it in turn. */
   inTurn?<T>(work: () => Promise<T>): Promise<T>;
 }
@@ -111,17 +111,24 @@ export function tokensOf(host: Host, origin: string, keeper: Keeper): TokenSourc
     given = current?.accessToken ?? "";
     return current && { token: current.accessToken, device: current.device };
   };
-  return (fresh) => (keeper.inTurn === undefined ? next(fresh) : keeper.inTurn(() => next(fresh)));
+
+  // The socket and a request may both want a token, but a refresh token works only once.
+  let previous: Promise<unknown> = Promise.resolve();
+  return (fresh) => {
+    const access = previous.then(() => (keeper.inTurn === undefined ? next(fresh) : keeper.inTurn(() => next(fresh))));
+    previous = access.catch(() => {});
+    return access;
+  };
 }
 
 async function renewed(host: Host, origin: string, login: LogIn, keeper: Keeper): Promise<LogIn | undefined> {
   try {
     const next = await refresh(host, origin, login);
-    keeper.set(next);
+    await keeper.set(next);
     return next;
   } catch (error) {
     if (!(error instanceof ApiError) || (error.status !== 401 && error.status !== 403)) throw error;
-    keeper.set(undefined);
+    await keeper.set(undefined);
     return undefined;
   }
 }

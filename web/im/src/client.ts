@@ -1,270 +1,292 @@
 // Chat client: a self-updating model of one user's conversations.
 
-import { Backlog } from "./backlog.js";
-import { Calls } from "./calls.js";
+import type { Calls } from "./calls.js";
 import { Directory } from "./directory.js";
-import { Rest } from "./rest.js";
-import { Conversation, type Outgoing } from "./state/conversation.js";
-import { Events, type EventName } from "./events.js";
-import { Files } from "./files/files.js";
-import { History, LOG_MAX } from "./state/history.js";
-import type { Host } from "./host.js";
+import type { EventName } from "./events.js";
+import type { Files } from "./files/files.js";
 import { newCmid, privateConversation } from "./ids.js";
-import { Link, RequestError, type LinkState, type TokenSource } from "./link.js";
-import { readMessage } from "./state/log.js";
-import { Pacer } from "./pacer.js";
-import { Profiles } from "./state/profiles.js";
-import { Roster } from "./state/roster.js";
-import { Settings } from "./state/settings.js";
-import { Sync } from "./sync.js";
-import { Typing } from "./state/typing.js";
-import { long, type Body, type Change, type Content, type Group, type Member, type Options, type Push, type ReportReason, type Status, type WireConversation, type WireMessage } from "./wire.js";
+import type { LinkState } from "./link.js";
+import { type ClientOptions, Model } from "./model.js";
+import { PushTargets } from "./push_targets.js";
+import type { Rest } from "./rest.js";
+import { type Found, searchLocally } from "./search.js";
+import type { Conversation, Outgoing } from "./state/conversation.js";
+import type { LiveChats } from "./state/live.js";
+import type { Profiles } from "./state/profiles.js";
+import type { Roster } from "./state/roster.js";
+import type { Scheduled } from "./state/scheduled.js";
+import type { Settings } from "./state/settings.js";
+import type { Threads } from "./state/threads.js";
+import { SharedSocket } from "./tabs/browser.js";
+import type { Body, Content, Group, Member, Options, ReportReason, RequestFields, RequestName, Responses, Status } from "./wire.js";
+
+export type { ClientOptions };
 
 const PAGE = 100;
-/** Conversations whose messages stay here, and how many of one that is not open. */
-const LOGS_MAX = 12;
-const LOG_CLOSED_MAX = 100;
-/** As many as the server lets an account have, so that the list and the unread total are complete. */
-const CONVERSATIONS_MAX = 10_000;
-/** Receipts of one conversation go out at most this often. */
-const RECEIPT_EVERY_MS = 1_000;
-const SYNC_EVERY_MS = 1_000;
-
-/** How to reach the server. */
-export interface ClientOptions {
-  host: Host;
-  /** Such as `wss://chat.example`. */
-  url: string;
-  user: string;
-  tokens: TokenSource;
-  /** Also receives every push, including those of live chats, which the model does not store. */
-  push?: (push: Push) => void;
-}
 
 /** One user's chat on one device. */
 export class Client {
   readonly user: string;
-  readonly conversations = new Map<string, Conversation>();
+  readonly conversations: Map<string, Conversation>;
   readonly roster: Roster;
   readonly profiles: Profiles;
   readonly settings: Settings;
+  readonly threads: Threads;
+  readonly scheduled: Scheduled;
+  readonly live: LiveChats;
   readonly files: Files;
   readonly calls: Calls;
   readonly directory: Directory;
+  readonly pushTargets: PushTargets;
   /** The REST API, for what has no method here and no frame on the socket. */
   readonly rest: Rest;
   /** Groups that were asked for, by id. */
-  readonly groups = new Map<string, Group>();
-  private readonly host: Host;
-  private readonly events = new Events();
-  private readonly link: Link;
-  private readonly sync: Sync;
-  private readonly history: History;
-  private readonly pacer: Pacer;
-  private readonly typist: Typing;
-  /** Conversations with a log, the longest unused first. */
-  private readonly recent: string[] = [];
-  private readonly open = new Set<string>();
-  private readonly groupsAsked = new Set<string>();
-  private readonly readReceipts = new Backlog((id) => this.ask({ read: { conversation: id, seq: String(this.conversation(id).read) } }));
-  private readonly deliveryReceipts = new Backlog((id) => this.sendDelivered(id));
-  private readonly staleConversations = new Backlog((id) => this.refresh(id, true));
-  private readonly staleGroups = new Backlog((id) => this.fetchGroup(id));
-  /** The user's presence setting; sent again in each new session. */
-  private wish: { status: Status; text: string } | undefined;
+  readonly groups: Map<string, Group>;
+  /** Resolves when the model has what the store had, which needs no network. */
+  readonly restored: Promise<void>;
+  private readonly model: Model;
+  private readonly shared: SharedSocket | undefined;
+  private isRestored: boolean;
+  /** Whether `start` was called last, and not `suspend` or `close`. */
+  private isStarted = false;
 
   constructor(options: ClientOptions) {
+    this.shared = options.shareTabs === true ? new SharedSocket(options.host, options.user, () => this.start()) : undefined;
+    const model = new Model({ ...options, host: this.shared?.host ?? options.host });
+
+    this.model = model;
     this.user = options.user;
-    this.host = options.host;
-    this.pacer = new Pacer(options.host);
-    const origin = options.url.replace(/^ws/, "http").replace(/\/$/, "");
-    this.files = new Files(options.host, origin, options.tokens);
-    this.rest = new Rest(options.host, origin, options.tokens);
-    this.calls = new Calls(options.host, this.rest, this.events);
-    this.directory = new Directory(this.rest);
-    this.link = new Link(options.host, options.url, options.tokens, {
-      state: () => this.events.emit("state"),
-      connected: (connected) => {
-        if (connected.resumed !== true) this.begin(connected.limits?.presenceSubscriptions);
-      },
-      push: (push) => {
-        this.push(push);
-        options.push?.(push);
-      },
-    });
-    this.history = new History(options.host, options.user, (body) => this.ask(body), (id) => this.told(id));
-    this.roster = new Roster((body) => this.ask(body), this.events);
-    this.profiles = new Profiles(options.host, (body) => this.ask(body), this.events);
-    this.settings = new Settings((body) => this.ask(body), this.pacer, (id) => this.conversation(id), (id) => this.told(id));
-    this.typist = new Typing(options.host, (id) => this.events.emit("typing", id), (id, typing) => {
-      if (this.conversation(id).head > 0) this.link.tell({ typing: { conversation: id, typing } });
-    });
-    this.sync = new Sync((body) => this.ask(body), {
-      change: (change) => this.profile(change) || this.roster.change(change) || this.changed(change.entity, change.id ?? "", change.conversation, change.gone, long(change.seq)),
-      conversation: (wire) => this.listed(wire),
-      reset: () => this.reset(),
-      done: () => this.synced(),
-    }, (work) => this.pacer.run("sync", SYNC_EVERY_MS, work));
+    this.conversations = model.conversations.all;
+    this.roster = model.roster;
+    this.profiles = model.profiles;
+    this.settings = model.settings;
+    this.threads = model.threads;
+    this.scheduled = model.scheduled;
+    this.live = model.live;
+    this.files = model.files;
+    this.calls = model.calls;
+    this.rest = model.rest;
+    this.groups = model.groups;
+    this.directory = new Directory(model.rest);
+    this.pushTargets = new PushTargets(model.rest);
+
+    this.isRestored = options.store === undefined;
+    this.restored = this.isRestored ? Promise.resolve() : this.restore();
   }
 
   get state(): LinkState {
-    return this.link.state;
+    return this.model.link.state;
+  }
+
+  /** Whether `list` has its first screen, from the store or from the server. */
+  get hasList(): boolean {
+    return this.model.conversations.hasFirstPage;
   }
 
   /** Whether the initial sync is complete. */
   get ready(): boolean {
-    return this.sync.finished;
+    return this.model.sync.finished;
+  }
+
+  /** Whether it is online, and has caught up with all conversations. */
+  get synced(): boolean {
+    return this.state.kind === "online" && this.model.sync.isCurrent;
+  }
+
+  /** Why the store has failed. The client then goes on in memory alone. */
+  get storeFailure(): Error | undefined {
+    return this.model.context.storage.failure;
   }
 
   /** Listens to changes; what is returned ends it. */
   on(name: EventName, listener: (id: string) => void): () => void {
-    return this.events.on(name, listener);
+    return this.model.events.on(name, listener);
   }
 
+  /** Connects, and stays connected until `suspend` or `close`. */
   start(): void {
-    this.link.start();
+    const { link, context } = this.model;
+    if (!this.isStarted) context.storage.open(() => void this.takeOverStore());
+    this.isStarted = true;
+
+    if (!this.isRestored) return;
+    if (link.state.kind === "connecting") link.hurry();
+    else link.start();
   }
 
   /** Tries now instead of after the pause. */
   hurry(): void {
-    this.link.hurry();
+    this.model.link.hurry();
+    this.shared?.tabs?.hurry();
   }
 
-  close(): void {
-    this.link.end();
-    this.pacer.end();
-    this.history.end();
-    this.profiles.end();
-    this.typist.end();
-    this.calls.end();
+  /** Replaces the socket, as when the device has moved to another network. */
+  networkChanged(): void {
+    this.model.link.reconnect();
   }
 
-  /** Asks for anything of the schema that has no method here. */
+  /** Closes the socket and the store, as for an app in the background. The lists stay readable. */
+  async suspend(): Promise<void> {
+    this.isStarted = false;
+    this.model.link.suspend();
+    this.shared?.leave();
+    await this.model.context.storage.suspend();
+  }
+
+  /** Goes on after `suspend`. Call it whenever the app comes into sight: it also replaces a tab that has gone to sleep. */
+  resume(): void {
+    if (this.state.kind === "suspended") this.start();
+    else this.shared?.tabs?.check();
+  }
+
+  /** Disconnects at once, and resolves when the store has everything. Unsent messages stay there for the next start. */
+  close(): Promise<void> {
+    this.stop();
+    return this.model.context.storage.close();
+  }
+
+  /** Closes the client and erases its store, with any unsent messages. Call it when the user logs out. */
+  erase(): Promise<void> {
+    this.stop();
+    return this.model.context.storage.erase();
+  }
+
+  /** Makes any request of the schema, such as `request("groupJoin", { group })`. */
+  request<Name extends RequestName>(name: Name, fields: RequestFields<Name>): Promise<Responses[Name]> {
+    return this.model.context.request(name, fields);
+  }
+
+  /** As `request`, without types. */
   ask<T = unknown>(body: Body): Promise<T> {
-    return this.link.ask<T>(body);
+    return this.model.link.ask<T>(body);
   }
 
   /** The listed conversations, pinned ones first, then the newest. */
   list(): Conversation[] {
-    const listed = [...this.conversations.values()].filter((one) => one.listed && (one.head > 0 || one.outgoing.length > 0 || one.group !== undefined));
-    return listed.sort((a, b) => Number(b.pinned) - Number(a.pinned) || b.at - a.at || (a.id < b.id ? -1 : 1));
+    return this.model.conversations.sorted();
   }
 
   /** Messages not read, in all listed conversations that are not muted. */
   unread(): number {
-    return this.list().reduce((sum, one) => sum + (this.muted(one.id) ? 0 : one.unread), 0);
+    return this.model.conversations.listed().reduce((sum, one) => sum + (this.muted(one.id) ? 0 : one.unread), 0);
   }
 
   /** A display name: the user's own remark, else the profile name, else the id. */
   name(user: string): string {
-    const own = this.roster.friends.get(user)?.remark ?? "";
-    return own !== "" ? own : this.profiles.name(user) || user;
+    const remark = this.roster.friends.get(user)?.remark;
+    if (remark) return remark;
+
+    const profile = this.profiles.of(user);
+    return (profile === undefined ? this.conversations.get(privateConversation(this.user, user))?.title : profile.name) || user;
   }
 
   muted(id: string): boolean {
-    return this.conversation(id).mutedUntil > this.host.now();
+    return this.conversation(id).mutedUntil > this.model.context.host.now();
   }
 
   /** A conversation; one that has not begun is empty. */
   conversation(id: string): Conversation {
-    const known = this.conversations.get(id);
-    if (known !== undefined) return known;
-    const fresh = new Conversation(id, this.user);
-    this.conversations.set(id, fresh);
-    return fresh;
+    return this.model.conversations.get(id);
   }
 
   privateWith(user: string): Conversation {
     return this.conversation(privateConversation(this.user, user));
   }
 
-  /** Keeps the messages of a conversation here until `leave`, and fetches the newest. */
+  /** Keeps the messages of a conversation here until `leave`. Stored ones show at once; it resolves with the newest. */
   async enter(id: string): Promise<void> {
-    this.open.add(id);
+    const { history } = this.model;
     const conversation = this.conversation(id);
-    this.touch(id);
     if (conversation.peer !== undefined) {
       void this.roster.watch([conversation.peer]);
       this.profiles.want(conversation.peer);
     }
-    await this.history.catchUp(conversation);
-    if (conversation.head > 0) await this.history.cursors(conversation);
+
+    await history.enter(conversation);
+    if (conversation.head > 0) await history.cursors(conversation);
   }
 
   /** The conversation is not shown any more. */
   leave(id: string): void {
-    this.open.delete(id);
-    this.conversations.get(id)?.log?.shorten(LOG_CLOSED_MAX);
+    this.model.history.leave(id);
     this.typing(id, false);
   }
 
-  /** Fetches a page of older messages; false when there are none, or no room for more. */
+  /** Adds a page of older messages; false when there are none, or no room for more. */
   older(id: string): Promise<boolean> {
-    return this.history.older(this.conversation(id));
+    return this.model.history.older(this.conversation(id));
   }
 
   /**
    * Sends until it is acknowledged or refused for good; what is refused stays in `outgoing` with the reason. A `cmid`
    * that was kept makes it safe to send again after a restart.
    */
-  async send(id: string, content: Content, options: Options = {}, cmid = newCmid(this.host.now())): Promise<void> {
-    const conversation = this.conversation(id);
-    const outgoing: Outgoing = { cmid, content, options, at: this.host.now(), failure: undefined };
-    conversation.outgoing = [...conversation.outgoing.filter((other) => other.cmid !== cmid), outgoing];
-    conversation.at = Math.max(conversation.at, outgoing.at);
-    this.typist.sent(id);
-    this.told(id);
-    await this.deliver(conversation, outgoing);
+  async send(id: string, content: Content, options: Options = {}, cmid = this.newCmid()): Promise<void> {
+    await this.queue(id, content, options, cmid);
+    await this.model.outbox.settled(cmid);
   }
 
-  /** Sends what was refused once more, with the same name. */
-  async resend(id: string, cmid: string): Promise<void> {
-    const conversation = this.conversation(id);
-    const outgoing = conversation.outgoing.find((one) => one.cmid === cmid);
-    if (outgoing?.failure === undefined) return;
-    outgoing.failure = undefined;
-    this.told(id);
-    await this.deliver(conversation, outgoing);
+  /** As `send`, but resolves as soon as the message is in the store, also offline. */
+  queue(id: string, content: Content, options: Options = {}, cmid = this.newCmid()): Promise<Outgoing> {
+    return this.addOutgoing(id, { cmid, content, options });
   }
 
-  /** Gives a refused message up. */
-  discard(id: string, cmid: string): void {
-    const conversation = this.conversation(id);
-    conversation.outgoing = conversation.outgoing.filter((one) => one.cmid !== cmid || one.failure === undefined);
-    this.told(id);
+  /** Queues a file, which is uploaded and then sent. Later messages of the conversation wait for it. */
+  queueFile(id: string, blob: Blob, name: string, options: Options = {}): Promise<Outgoing> {
+    const content = { file: { file: { name, mime: blob.type, bytes: String(blob.size) } } };
+    return this.addOutgoing(id, { cmid: this.newCmid(), content, options, upload: { name, sentBytes: 0 } }, blob);
   }
 
-  /** Everything here was read. */
+  /** Sends what was refused once more, with the same `cmid`. */
+  async resend(_id: string, cmid: string): Promise<void> {
+    this.model.outbox.resend(cmid);
+    await this.model.outbox.settled(cmid);
+  }
+
+  /** Gives up a message that was refused, or whose file is still being uploaded. */
+  discard(_id: string, cmid: string): void {
+    this.model.outbox.discard(cmid);
+  }
+
+  /** Everything here was read, except the replies in threads. */
   read(id: string): void {
-    const conversation = this.conversation(id);
-    if (conversation.head <= conversation.read) return;
-    conversation.readTo(conversation.head);
-    this.events.emit("conversations");
-    this.pacer.run(`read ${id}`, RECEIPT_EVERY_MS, () => this.readReceipts.add(id));
+    this.model.receipts.read(id);
+  }
+
+  /** Finds the messages on this device that contain all of the words, the newest first. It needs no network. */
+  search(words: string, id?: string): Promise<Found[]> {
+    const { context, history } = this.model;
+    return searchLocally(context.archive, [...this.conversations.values()], words, id, history.expiry.now());
   }
 
   /** Reports that the user is typing, or has stopped. Call it on every key; it is sent every 4 s. */
   typing(id: string, on: boolean): void {
-    this.typist.typing(id, on);
+    this.model.typing.typing(id, on);
   }
 
   /** Who writes there now. */
   writing(id: string): string[] {
-    return this.typist.writing(id);
+    return this.model.typing.writing(id);
   }
 
   async edit(id: string, seq: number, content: Content): Promise<void> {
-    await this.ask({ edit: { conversation: id, seq: String(seq), content } });
+    await this.request("edit", { conversation: id, seq: String(seq), content });
     await this.revise(id);
   }
 
   async recall(id: string, seq: number): Promise<void> {
-    await this.ask({ withdraw: { conversation: id, seq: String(seq), how: "GONE_HOW_RECALLED" } });
+    await this.request("withdraw", { conversation: id, seq: String(seq), how: "GONE_HOW_RECALLED" });
     await this.revise(id);
   }
 
+  /** Deletes a message for the user alone. */
+  async hide(id: string, seq: number): Promise<void> {
+    await this.request("hideMessages", { conversation: id, seqs: [String(seq)] });
+    this.model.conversations.hide(id, seq);
+  }
+
   async react(id: string, seq: number, reaction: string, remove = false): Promise<void> {
-    await this.ask({ react: { conversation: id, seq: String(seq), reaction, remove } });
+    await this.request("react", { conversation: id, seq: String(seq), reaction, remove });
     await this.revise(id);
   }
 
@@ -275,264 +297,70 @@ export class Client {
 
   /** Sets the user's own name. */
   async rename(name: string): Promise<void> {
-    await this.ask({ profileSet: { name } });
+    await this.request("profileSet", { name });
     this.profiles.saw({ ...this.profiles.of(this.user), user: this.user, name });
   }
 
   /** Creates a group and returns its conversation. */
   async createGroup(name: string, members: string[], kind = "GROUP_KIND_PRIVATE"): Promise<string> {
-    const key = newCmid(this.host.now());
-    const group = await this.link.ask<Group>({ groupCreate: { kind, name, members, key } }, true);
+    const group = await this.model.link.ask<Group>({ groupCreate: { kind, name, members, key: this.newCmid() } }, true);
     this.groups.set(group.id, group);
-    this.conversation(group.conversation);
-    this.sync.soon();
+    this.conversation(group.conversation).title = group.name ?? "";
+    this.model.sync.soon();
     return group.conversation;
   }
 
   /** What is known of a group; it is fetched if it is not here. */
   group(id: string): Group | undefined {
-    if (!this.groups.has(id) && !this.groupsAsked.has(id)) this.staleGroups.add(id);
-    return this.groups.get(id);
+    return this.model.group(id);
   }
 
   /** The first 100 members. */
   async members(group: string): Promise<Member[]> {
-    const page = await this.ask<{ members?: Member[] }>({ groupMemberList: { group, limit: PAGE } });
-    return page.members ?? [];
+    return (await this.request("groupMemberList", { group, limit: PAGE })).members ?? [];
   }
 
   /** Sets the user's presence on all devices. */
   async status(status: Status, text = ""): Promise<void> {
-    this.wish = { status, text };
-    await this.ask({ presenceSet: { status, text } });
+    this.model.presence = { status, text };
+    await this.request("presenceSet", { status, text });
   }
 
-  // --- Server pushes ---
-
-  private push(push: Push): void {
-    if (push.message !== undefined) this.message(push.message.conversation, push.message.message);
-    if (push.messageChanged !== undefined) {
-      const { conversation } = push.messageChanged;
-      const message = readMessage(push.messageChanged.message);
-      this.conversation(conversation).changed(message);
-      if (message.gone !== undefined) this.recount(conversation);
-      this.told(conversation);
-    }
-    if (push.hint !== undefined) this.hint(push.hint.conversation, long(push.hint.head), push.hint.changed ?? false);
-    if (push.receipt !== undefined) {
-      const { conversation, user, read, delivered } = push.receipt;
-      this.receipt(conversation, user, long(read), long(delivered));
-    }
-    if (push.changed !== undefined) this.sync.heard(long(push.changed.userSeq));
-    // A change without an entity stands for pushes that were dropped, perhaps of calls.
-    if (push.changed !== undefined && push.changed.entity === undefined) this.calls.catchUp().catch(ignore);
-    if (push.call !== undefined) this.calls.saw(push.call);
-    if (push.typing !== undefined) this.wrote(push.typing.conversation, push.typing.user, push.typing.typing ?? false);
-    if (push.presence !== undefined) this.roster.saw(push.presence.presences ?? []);
-    if (push.membersChanged !== undefined) this.regroup(push.membersChanged.group);
-    if (push.groupChanged !== undefined) this.regroup(push.groupChanged.group);
-    if (push.trimmed !== undefined) {
-      const { conversation, first } = push.trimmed;
-      this.conversation(conversation).first = long(first);
-      this.conversation(conversation).log?.trim(long(first));
-      this.recount(conversation);
-      this.told(conversation);
-    }
+  private async restore(): Promise<void> {
+    await this.model.restore();
+    this.isRestored = true;
+    if (this.isStarted) this.model.link.start();
   }
 
-  private message(id: string, wire: WireMessage): void {
-    const message = readMessage(wire);
-    const conversation = this.conversation(id);
-    conversation.saw(message);
-    this.wrote(id, message.sender, false);
-    if (conversation.log?.offer(message) === "ahead") this.history.gap(conversation);
-    conversation.log?.shorten(LOG_MAX);
-    if (message.sender !== this.user) this.pacer.run(`delivered ${id}`, RECEIPT_EVERY_MS, () => this.received(conversation));
-    if (conversation.peer !== undefined) void this.roster.watch([conversation.peer]);
-    this.told(id);
+  private async takeOverStore(): Promise<void> {
+    await this.model.cache.takeOver();
+    this.model.adoptOutbox();
   }
 
-  private hint(id: string, head: number, changed: boolean): void {
-    const conversation = this.conversation(id);
-    // A change may be of the last message or of an unread one; only a log shows the former by itself.
-    const isStale = changed && (conversation.log === undefined || conversation.unread > 0);
-    if (head > conversation.head || isStale) this.staleConversations.add(id);
-    if (conversation.log !== undefined && head > conversation.log.high) this.history.gap(conversation);
-    if (changed && conversation.log !== undefined) void this.revise(id).catch(ignore);
+  private stop(): void {
+    this.isStarted = false;
+    this.model.end();
+    this.shared?.leave();
   }
 
-  private receipt(id: string, user: string, read: number, delivered: number): void {
-    const conversation = this.conversation(id);
-    if (user === this.user) conversation.readTo(read);
-    else conversation.cursor(user, { read, delivered });
-    this.told(id);
+  private newCmid(): string {
+    return newCmid(this.model.context.host.now());
   }
 
-  private wrote(id: string, user: string, on: boolean): void {
-    if (user !== this.user) this.typist.wrote(id, user, on);
-  }
+  private async addOutgoing(id: string, fields: Omit<Outgoing, "at" | "failure">, blob?: Blob): Promise<Outgoing> {
+    const outgoing = { ...fields, at: this.model.context.host.now(), failure: undefined };
+    this.model.typing.sent(id);
 
-  // --- Fetching ---
-
-  private begin(subscriptions: number | undefined): void {
-    this.roster.forget(subscriptions);
-    if (this.wish !== undefined) this.say({ presenceSet: this.wish });
-    this.sync.now();
-    this.calls.catchUp().catch(ignore);
-  }
-
-  /** Sync is complete: open conversations catch up. */
-  private synced(): void {
-    const peers = this.list().flatMap(({ peer }) => (peer === undefined ? [] : [peer]));
-    void this.roster.watch([...this.roster.friends.keys(), ...peers]);
-    for (const id of this.open) void this.history.catchUp(this.conversation(id)).catch(ignore);
-    for (const conversation of this.conversations.values()) this.received(conversation);
-    void this.history.meant(this.list()).then(() => this.events.emit("conversations"), ignore);
-    this.events.emit("state");
-    this.events.emit("conversations");
-    this.events.emit("people");
-  }
-
-  private profile({ entity, profile, id }: Change): boolean {
-    if (entity !== "ENTITY_PROFILE") return false;
-    if (profile !== undefined) this.profiles.saw({ ...profile, user: profile.user ?? id ?? this.user });
-    return true;
-  }
-
-  private async reset(): Promise<void> {
-    for (const conversation of this.conversations.values()) conversation.listed = false;
-    this.recent.splice(0, this.recent.length, ...this.recent.filter((id) => this.open.has(id)));
-    for (let after = ""; ; ) {
-      const page = await this.ask<{ conversations?: WireConversation[]; next?: string }>({ conversationList: { after, limit: PAGE } });
-      for (const wire of page.conversations ?? []) this.listed(wire);
-      after = page.next ?? "";
-      if (after === "") break;
-    }
-    for (const conversation of this.conversations.values()) {
-      if (conversation.log !== undefined && !this.open.has(conversation.id)) conversation.log = undefined;
-    }
-    await this.roster.fetch();
-  }
-
-  private listed(wire: WireConversation): void {
-    if (!this.conversations.has(wire.id) && this.conversations.size >= CONVERSATIONS_MAX) this.evict();
-    this.conversation(wire.id).update(wire);
-  }
-
-  /** Something of the user's own changed that is about conversations. */
-  private changed(entity: string | undefined, id: string, wire: WireConversation | undefined, gone = false, seq = 0): void {
-    if (entity === "ENTITY_HIDDEN_MESSAGE") {
-      this.conversations.get(id)?.log?.hide(seq);
-      this.recount(id);
-      this.events.emit("messages", id);
-    }
-    if (entity !== "ENTITY_CONVERSATION") return;
-    if (wire !== undefined) this.listed({ ...wire, id: wire.id ?? id });
-    else if (gone && !this.open.has(id)) this.conversations.delete(id);
-    else if (gone) this.conversation(id).listed = false;
-  }
-
-  /** A message is gone. Only the server knows whether it counted as unread. */
-  private recount(id: string): void {
-    if ((this.conversations.get(id)?.unread ?? 0) > 0) this.staleConversations.add(id);
-  }
-
-  private async refresh(id: string, isBackground = false): Promise<void> {
-    const body = { conversationGet: { conversation: id } };
-    try {
-      this.listed(await (isBackground ? this.link.askInBackground<WireConversation>(body) : this.ask<WireConversation>(body)));
-      this.told(id);
-    } catch {
-      // The next sync reports it.
-    }
+    // The outbox of an earlier run goes first.
+    if (!this.isRestored) await this.restored;
+    await this.model.outbox.add(id, outgoing, blob);
+    return outgoing;
   }
 
   /** Fetches what was changed: the messages here, or the last one. */
   private async revise(id: string): Promise<void> {
     const conversation = this.conversation(id);
-    if (conversation.log === undefined) await this.refresh(id);
-    else await this.history.revise(conversation);
+    if (conversation.log === undefined) this.model.conversations.stale.add(id);
+    await this.model.history.revise(conversation);
   }
-
-  private regroup(id: string): void {
-    if (this.groups.has(id)) this.staleGroups.add(id);
-    this.events.emit("group", id);
-  }
-
-  private async fetchGroup(id: string): Promise<void> {
-    this.groupsAsked.add(id);
-    try {
-      const group = await this.link.askInBackground<Group>({ groupGet: { group: id } });
-      if (this.groups.size >= CONVERSATIONS_MAX) this.groups.clear();
-      this.groups.set(id, group);
-      this.events.emit("group", id);
-      this.events.emit("conversations");
-    } catch {
-      // It is shown by its id.
-    } finally {
-      this.groupsAsked.delete(id);
-    }
-  }
-
-  // --- Sending ---
-
-  private async deliver(conversation: Conversation, outgoing: Outgoing): Promise<void> {
-    const { cmid, content, options } = outgoing;
-    const to = conversation.peer === undefined ? { conversation: conversation.id } : { user: conversation.peer };
-    try {
-      const sent = await this.link.ask<{ seq: string; at: string }>({ send: { ...to, cmid, content, options } }, true);
-      const message = readMessage({ seq: sent.seq, at: sent.at, sender: this.user, cmid, content, options });
-      conversation.saw(message);
-      if (conversation.log?.offer(message) === "ahead") this.history.gap(conversation);
-    } catch (error) {
-      outgoing.failure = error instanceof RequestError ? error.message : "It was not sent.";
-      outgoing.failureCode = error instanceof RequestError ? error.code : 0;
-    }
-    this.told(conversation.id);
-  }
-
-  private received(conversation: Conversation): void {
-    if (conversation.delivered >= conversation.head) return;
-    conversation.delivered = conversation.head;
-    this.deliveryReceipts.add(conversation.id);
-  }
-
-  private async sendDelivered(id: string): Promise<void> {
-    const head = this.conversations.get(id)?.head;
-    if (head !== undefined) await this.link.askInBackground({ delivered: { conversation: id, seq: String(head) } });
-  }
-
-  /** Asks for what needs no attention if it fails: the next one says more. */
-  private say(body: Body): void {
-    this.ask(body).catch(ignore);
-  }
-
-  private touch(id: string): void {
-    const at = this.recent.indexOf(id);
-    if (at >= 0) this.recent.splice(at, 1);
-    this.recent.push(id);
-    while (this.recent.length > LOGS_MAX) {
-      const oldest = this.recent.find((one) => !this.open.has(one));
-      if (oldest === undefined) return;
-      this.recent.splice(this.recent.indexOf(oldest), 1);
-      const conversation = this.conversations.get(oldest);
-      if (conversation !== undefined) conversation.log = undefined;
-    }
-  }
-
-  /** Forgets the conversation that has been quiet the longest. */
-  private evict(): void {
-    const idle = [...this.conversations.values()].filter((one) => !this.open.has(one.id) && one.outgoing.length === 0);
-    const oldest = idle.sort((a, b) => a.at - b.at)[0];
-    if (oldest !== undefined) this.conversations.delete(oldest.id);
-  }
-
-  private told(id: string): void {
-    this.events.emit("messages", id);
-    this.events.emit("conversations");
-  }
-}
-
-function ignore(): void {
-  // Whatever failed is asked for again by the next sync or push.
 }

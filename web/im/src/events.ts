@@ -3,7 +3,7 @@
 type Listener = (id: string) => void;
 
 /** What changed. `id` says of which: a conversation, or a user for presence; empty where it is about all. */
-export type EventName = "state" | "conversations" | "messages" | "typing" | "presence" | "people" | "group" | "calls";
+export type EventName = "state" | "conversations" | "messages" | "typing" | "presence" | "people" | "group" | "calls" | "scheduled" | "live" | "store";
 
 /** Notifies listeners of a change; they read the current state from the client. */
 export class Events {

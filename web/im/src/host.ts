@@ -32,7 +32,8 @@ export function platform(Socket: SocketClass | undefined = globalThis.WebSocket)
   return {
     // Not every runtime has `AbortSignal.timeout`.
     fetch: (url, init) => fetch(url, { ...init, signal: AbortSignal.timeout?.(ANSWER_MS) }),
-    socket: (url, protocol) => new Socket(url, protocol) as SocketLike,
+    // The package `ws` throws an error that has no listener. A close follows each.
+    socket: (url, protocol) => Object.assign(new Socket(url, protocol) as SocketLike, { onerror: () => {} }),
     now: () => Date.now(),
     random: () => Math.random(),
     after: (ms, work) => {

@@ -21,6 +21,12 @@ export function peerOf(conversation: string, user: string): string | undefined {
   return low === user ? high : low;
 }
 
+/** The recipient of a send. A private conversation is addressed by its user, since it may not have begun. */
+export function addressOf(conversation: string, user: string): { conversation: string } | { user: string } {
+  const peer = peerOf(conversation, user);
+  return peer === undefined ? { conversation } : { user: peer };
+}
+
 /** The group whose conversation it is; undefined for a private one. */
 export function groupOf(conversation: string): string | undefined {
   return conversation.startsWith("g:") ? conversation.slice(2) : undefined;

@@ -34,7 +34,7 @@ const STOPS = 4503;
 export type EndReason = "closed" | "broken" | "disabled" | "replaced" | "loggedOut";
 
 /** Where the link stands. */
-export type LinkState = { kind: "idle" } | { kind: "connecting"; tries: number } | { kind: "online" } | { kind: "ended"; reason: EndReason };
+export type LinkState = { kind: "idle" } | { kind: "connecting"; tries: number } | { kind: "online" } | { kind: "suspended" } | { kind: "ended"; reason: EndReason };
 
 /** An `error` answer, or the end of the link before an answer came. */
 export class RequestError extends Error {
@@ -45,6 +45,11 @@ export class RequestError extends Error {
   ) {
     super(message);
   }
+}
+
+/** Whether a request failed because the link has ended. */
+export function isEnded(error: unknown): boolean {
+  return error instanceof RequestError && error.errorName === "Ended";
 }
 
 /**
@@ -102,7 +107,7 @@ export class Link {
   /** Connects, and stays connected until `end`. After an end it begins a new session. */
   start(): void {
     if (this.state.kind === "connecting" || this.state.kind === "online") return;
-    this.session = undefined;
+    if (this.state.kind !== "suspended") this.session = undefined;
     this.tries = 0;
     this.comeBack(0);
   }
@@ -138,6 +143,40 @@ export class Link {
   /** Tries now instead of after the pause, as when the network is back. */
   hurry(): void {
     if (this.state.kind === "connecting" && this.socket === undefined) this.comeBack(0);
+  }
+
+  /** Closes the socket until the next `start`. Requests wait. */
+  suspend(): void {
+    if (this.state.kind === "ended") return;
+    this.hangUp();
+    this.cancel("reconnect");
+    this.become({ kind: "suspended" });
+  }
+
+  /** Replaces the socket, which may have gone silent with the network that it was opened on. */
+  reconnect(): void {
+    if (this.state.kind !== "connecting" && this.state.kind !== "online") return;
+    this.hangUp();
+    this.tries = 0;
+    this.comeBack(0);
+  }
+
+  /** Takes the push of an own message for the response to its send, which may never come. */
+  confirm(cmid: string, sent: unknown): void {
+    const isOfMessage = ({ body }: Request): boolean => (body["send"] as { cmid?: string } | undefined)?.cmid === cmid;
+    const request = [...this.flying.values(), ...this.waiting].find(isOfMessage);
+    if (request === undefined) return;
+
+    if (this.waiting.includes(request)) this.waiting.splice(this.waiting.indexOf(request), 1);
+    else this.flying.delete(request.rid);
+    request.done(sent);
+    this.flow();
+  }
+
+  private hangUp(): void {
+    const { socket } = this;
+    this.forgetSocket();
+    socket?.close();
   }
 
   private enqueue<T>(body: Body, stubborn: boolean, isBackground: boolean): Promise<T> {
@@ -194,12 +233,16 @@ export class Link {
     socket?.close();
   }
 
-  private lost(code: number): void {
+  private forgetSocket(): void {
     this.socket = undefined;
     for (const name of ["watch", "ack", "renew", "steady"]) this.cancel(name);
     const unanswered = [...this.flying.values()].sort((a, b) => a.rid - b.rid);
     this.flying.clear();
     this.waiting.unshift(...unanswered);
+  }
+
+  private lost(code: number): void {
+    this.forgetSocket();
     const final = FINAL[code];
     if (final !== undefined) return this.end(final);
     if (code === TOKEN_BAD) this.tokenRefused = true;

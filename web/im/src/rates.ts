@@ -2,6 +2,10 @@
 
 import type { Body, Limits } from "./wire.js";
 
+/** The requests that count as sends, and those that count as pulls. */
+const SENDS = ["send", "schedule"];
+const PULLS = ["pull", "sync", "revisionsGet", "conversationList", "threadList", "scheduledList", "search"];
+
 /** A token bucket. Without a rate it never runs out. */
 class TokenBucket {
   private tokens: number;
@@ -33,25 +37,32 @@ class TokenBucket {
   }
 }
 
-/** The limits of one socket on frames and on messages. */
+/** The limits of one socket on frames, messages and pulls. */
 export class RateLimits {
   private readonly frames: TokenBucket;
   private readonly sends: TokenBucket;
+  private readonly pulls: TokenBucket;
 
   constructor(limits: Limits = {}) {
     this.frames = new TokenBucket(limits.framesPerSecond, limits.framesBurst);
     this.sends = new TokenBucket(limits.sendsPerSecond, limits.sendsBurst);
+    this.pulls = new TokenBucket(limits.pullsPerSecond, limits.pullsBurst ?? limits.pullsPerSecond);
   }
 
   /** Milliseconds until a request may go. One in the background leaves half the burst to the user's own. */
   wait(body: Body, isBackground: boolean, now: number): number {
-    const reserve = isBackground ? Math.floor(this.frames.burst / 2) : 0;
-    return Math.max(this.frames.wait(now, reserve), "send" in body ? this.sends.wait(now) : 0);
+    const wait = (bucket: TokenBucket | undefined): number => bucket?.wait(now, isBackground ? Math.floor(bucket.burst / 2) : 0) ?? 0;
+    return Math.max(wait(this.frames), wait(this.bucketOf(body)));
   }
 
   /** Counts a frame that was sent. */
   take(body: Body, now: number): void {
     this.frames.take(now);
-    if ("send" in body) this.sends.take(now);
+    this.bucketOf(body)?.take(now);
+  }
+
+  private bucketOf(body: Body): TokenBucket | undefined {
+    if (SENDS.some((name) => name in body)) return this.sends;
+    return PULLS.some((name) => name in body) ? this.pulls : undefined;
   }
 }

@@ -1,15 +1,25 @@
 // Incremental sync from the last response's position.
 
-import { RequestError } from "./link.js";
-import { long, type Body, type Change, type Synced, type WireConversation } from "./wire.js";
+import { isEnded } from "./link.js";
+import { long, type Requester, type Synced } from "./wire.js";
 
 const PAGE = 100;
 
+/** Up to where the model has the account's changes. */
+export interface SyncPosition {
+  userSeq: number;
+  heads: string;
+}
+
 /** Receiver of synced changes. */
 export interface SyncTo {
-  change(change: Change): void;
-  conversation(wire: WireConversation): void;
-  /** Too much was missed: fetches all lists again. */
+  /** Fetches the first screen, while the position is being asked for. */
+  firstPage(): Promise<void>;
+  /** Applies a page. It must not wait for anything, so that the page and its position are stored together. */
+  page(synced: Synced): void;
+  /** The position has changed. */
+  moved(): void;
+  /** There is no position, or too much was missed: fetches all lists. */
   reset(): Promise<void>;
   done(): void;
 }
@@ -18,27 +28,46 @@ export interface SyncTo {
 export class Sync {
   /** Whether it has caught up at least once. */
   finished = false;
-  private userSeq = 0;
-  private heads = "";
+  /** Whether it has caught up since `restart`. */
+  isCurrent = false;
+  hasBegun = false;
+  /** Undefined until all lists are fetched. */
+  position: SyncPosition | undefined;
   private running = false;
   private again = false;
+  /** Rises with each `rewind`, so that a response to an earlier request does not undo it. */
+  private rewinds = 0;
 
   constructor(
-    private readonly ask: <T>(body: Body) => Promise<T>,
+    private readonly request: Requester,
     private readonly to: SyncTo,
     private readonly pace: (work: () => void) => void,
   ) {}
 
   /** Something changed; `userSeq` is the position of the user's log, 0 if unknown. */
   heard(userSeq: number): void {
-    if (userSeq === 0 || userSeq > this.userSeq) this.soon();
+    if (userSeq === 0 || userSeq > (this.position?.userSeq ?? 0)) this.soon();
   }
 
   soon(): void {
     this.pace(() => this.now());
   }
 
-  now(): void {
+  /** A new session has begun, so pushes may have been missed. */
+  restart(): void {
+    this.isCurrent = false;
+    this.now();
+  }
+
+  /** Goes back to an earlier position, or to none. */
+  rewind(position: SyncPosition | undefined): void {
+    this.position = position;
+    this.rewinds += 1;
+    if (this.hasBegun) this.now();
+  }
+
+  private now(): void {
+    this.hasBegun = true;
     this.again = true;
     if (!this.running) void this.run();
   }
@@ -51,12 +80,13 @@ export class Sync {
         await this.catchUp();
       }
       this.finished = true;
+      this.isCurrent = true;
+      this.running = false;
       this.to.done();
     } catch (error) {
-      // After the end of the link the next connect asks again.
-      if (!(error instanceof RequestError && error.code === 0)) this.retry();
-    } finally {
       this.running = false;
+      // After the end of the link the next connect asks again.
+      if (!isEnded(error)) this.retry();
     }
   }
 
@@ -67,15 +97,31 @@ export class Sync {
   }
 
   private async catchUp(): Promise<void> {
+    const { rewinds } = this;
+
     for (let more = true; more; ) {
-      const body = { sync: { userSeq: String(this.userSeq), heads: this.heads, limit: PAGE } };
-      const synced = await this.ask<Synced>(body);
-      if (synced.reset === true) await this.to.reset();
-      for (const change of synced.changes ?? []) this.to.change(change);
-      for (const wire of synced.conversations ?? []) this.to.conversation(wire);
-      this.userSeq = Math.max(this.userSeq, long(synced.userSeq));
-      this.heads = synced.heads ?? this.heads;
+      const { position } = this;
+      const firstPage = position === undefined ? this.to.firstPage().catch(() => {}) : undefined;
+      const from = position === undefined ? { fromNow: true } : { userSeq: String(position.userSeq), heads: position.heads };
+      const synced = await this.request("sync", { ...from, limit: PAGE, peers: true });
+
+      // The lists are fetched after the position, so that whatever they miss comes with the next sync.
+      if (synced.reset === true) {
+        this.isCurrent = false;
+        this.move(undefined);
+        await firstPage;
+        await this.to.reset();
+      }
+      if (rewinds !== this.rewinds) return;
+
+      this.to.page(synced);
+      this.move({ userSeq: long(synced.userSeq), heads: synced.heads ?? "" });
       more = synced.more ?? false;
     }
+  }
+
+  private move(position: SyncPosition | undefined): void {
+    this.position = position;
+    this.to.moved();
   }
 }

@@ -50,7 +50,7 @@ class Server {
     }
   }
 
-  private answer({ send, sync, delivered, read, conversationGet }: Record<string, any>): Body {
+  private answer({ send, sync, conversationList, delivered, deliveredMany, read, conversationGet }: Record<string, any>): Body {
     if (this.frames < 1 || (send !== undefined && this.sends < 1)) {
       this.rateLimited += 1;
       return { error: { name: "RateLimited", retryAfterMs: 200 } };
@@ -58,9 +58,11 @@ class Server {
     this.frames -= 1;
 
     if (send !== undefined) return this.store(send.content.text.text);
-    if (sync !== undefined) return this.sync(Number(sync.heads));
+    if (sync !== undefined) return { synced: { reset: sync.fromNow === true, heads: "now" } };
+    if (conversationList !== undefined) return this.list(Number(conversationList.after ?? 0));
     if (conversationGet !== undefined) return { conversation: { id: conversationGet.conversation, head: "1", listed: true } };
     if (delivered !== undefined) this.delivered.add(delivered.conversation);
+    for (const { conversation } of deliveredMany?.conversations ?? []) this.delivered.add(conversation);
     if (read !== undefined) this.read.add(read.conversation);
     return { done: {} };
   }
@@ -71,10 +73,10 @@ class Server {
     return error === undefined ? { sent: { seq: String(this.stored.push(words) + 1), at: "5" } } : { error };
   }
 
-  private sync(from: number): Body {
+  private list(from: number): Body {
     const page = range(Math.min(100, this.conversations - from));
     const conversations = page.map((n) => ({ id: `c:ada:peer${from + n}`, head: "1", unread: "1", listed: true }));
-    return { synced: { conversations, heads: String(from + page.length), more: from + page.length < this.conversations } };
+    return { conversations: { conversations, next: from + page.length < this.conversations ? String(from + page.length) : "" } };
   }
 }
 

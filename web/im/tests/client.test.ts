@@ -102,7 +102,7 @@ test("after a session that could not be resumed, sync goes on from where it was 
   await host.pass(5_000);
   const again = host.socketNow;
   again.enter(false);
-  assert.deepEqual(again.last("sync")["sync"], { userSeq: "4", heads: "h1", limit: 100 });
+  assert.deepEqual(again.last("sync")["sync"], { userSeq: "4", heads: "h1", limit: 100, peers: true });
   again.answer("sync", { synced: { userSeq: "4", heads: "h2", conversations: [{ id: ROOM, head: "3", first: "1", revision: "1", listed: true, unread: "2" }] } });
   await host.pass(0);
   assert.equal(again.last("pull")["pull"].from, "3");
@@ -182,7 +182,7 @@ test("after a reset all lists are fetched anew, and sync goes on from there", as
   assert.deepEqual([...client.roster.friends.keys()], ["cleo"]);
   socket.tell({ push: "2", changed: {} });
   await host.pass(1_000);
-  assert.deepEqual(socket.last("sync")["sync"], { userSeq: "90", heads: "h9", limit: 100 });
+  assert.deepEqual(socket.last("sync")["sync"], { userSeq: "90", heads: "h9", limit: 100, peers: true });
 });
 
 test("a sync that was refused is asked for again", async () => {

@@ -34,7 +34,7 @@ test("only a newer form of a message takes its place", () => {
   assert.equal(log.change(message(1, 4)), false);
   assert.equal(log.change(message(1, 6)), true);
   assert.equal(log.change(message(2, 7)), false);
-  assert.equal(log.revision, 7);
+  assert.equal(log.revision, 0, "a single change does not say that none before it is missing");
 });
 
 test("a log stays as short as it is told to", () => {

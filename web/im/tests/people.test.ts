@@ -112,10 +112,8 @@ test("a conversation says that somebody means the user until it was read", async
   assert.ok(!client.conversation(ROOM).mentioned);
 });
 
-test("groups with unread messages are asked whether the user is meant", async () => {
-  const { client, socket, host } = await synced({ id: "g:walk" });
-  socket.answer("mentionsGet", { sequences: { seqs: ["3"] } });
-  await host.pass(0);
+test("the server says whether an unread message of a group means the user", async () => {
+  const { client } = await synced({ id: "g:walk", mentioned: true });
   assert.ok(client.conversation("g:walk").mentioned);
 });
 

@@ -15,7 +15,8 @@ class Browser {
 
   /** `sleeps`: it hears nothing, as tabs that the browser has frozen. */
   neighbours(isFrozen = () => false): Neighbours {
-    const tab = (this.tabs += 1);
+    this.tabs += 1;
+    const tab = this.tabs;
     return {
       post: (word) => {
         for (const [other, hear] of this.ears) if (other !== tab) void Promise.resolve().then(() => hear(structuredClone(word)));
@@ -38,7 +39,7 @@ class Browser {
           if (wasFirst) this.queue[0]?.taken();
         };
       },
-      name: () => `socket-${(this.names += 1)}`,
+      name: () => `socket-${++this.names}`,
     };
   }
 }

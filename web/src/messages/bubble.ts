@@ -21,6 +21,8 @@ const READERS_MAX = 8;
 /** What can be done with a message. */
 export interface BubbleActions {
   reply: (message: Message) => void;
+  /** Shows the replies in its thread. */
+  openThread: (message: Message) => void;
   edit: (message: Message) => void;
   recall: (message: Message) => void;
   react: (message: Message, reaction: string) => void;
@@ -59,7 +61,7 @@ export function signature(client: Client, conversation: Conversation, message: M
   const quoted = message.replyTo === undefined ? undefined : quote(client, conversation, message.replyTo);
   const names = [message.sender, ...(message.content?.tip?.users ?? [])].map((user) => client.name(user));
   const readers = place.unfolded ? conversation.receipts(message.seq).read : 0;
-  return JSON.stringify([message.seq, message.revision, message.gone, tick, quoted, names, place, readers]);
+  return JSON.stringify([message.seq, message.revision, message.gone, tick, quoted, names, place, readers, conversation.threads.get(message.seq)?.unread]);
 }
 
 /** Draws a stored message. `media` is its picture, player or card, if it has one. */
@@ -91,6 +93,7 @@ export function bubble(client: Client, conversation: Conversation, message: Mess
   const meant = !own && (mentionAll === true || mentions?.includes(client.user) === true);
   const item = h("li", { class: classes(own, place, message.gone !== undefined, meant), attrs: { "data-seq": String(message.seq) } }, row);
   if (reactions.length > 0) item.append(h("div", { class: "reactions" }, ...reactions));
+  if (message.replies > 0) item.append(repliesButton(conversation, message, actions));
   if (place.unfolded) item.append(...readers(client, conversation, message), choices(message, own, actions));
   item.style.setProperty("--hue", String(hue(message.sender)));
   return item;
@@ -107,6 +110,14 @@ export function outgoingBubble(outgoing: Outgoing, joined: boolean, own: string,
     item.append(h("div", { class: "choices" }, h("span", { class: "chat-failure", text: refusalText(outgoing.failureCode, outgoing.failure) }), again, discard));
   }
   return item;
+}
+
+/** Leads from a message into its thread. */
+function repliesButton(conversation: Conversation, message: Message, actions: BubbleActions): HTMLElement {
+  const button = textButton(t("replyCount", { count: message.replies }), "quiet", () => actions.openThread(message));
+  const unread = conversation.threads.get(message.seq)?.unread ?? 0;
+  if (unread > 0) button.append(" ", h("span", { class: "unread", text: String(unread), attrs: { role: "img", "aria-label": t("unreadReplies", { count: unread }) } }));
+  return h("div", { class: "reactions replies" }, button);
 }
 
 function classes(own: boolean, place: Place, gone: boolean, meant = false): string {
@@ -140,6 +151,7 @@ function choices(message: Message, own: boolean, actions: BubbleActions): HTMLEl
 
   const offered = [
     ["reply", true, actions.reply],
+    ["replyInThread", message.thread === undefined, actions.openThread],
     ["forward", callSummary(message.content) === undefined, actions.forward],
     [message.pinned ? "unpin" : "pin", true, actions.pin],
     ["edit", own && message.content?.text !== undefined, actions.edit],

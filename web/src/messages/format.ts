@@ -97,7 +97,7 @@ export function excerpt(text: string, sought: string): string {
 
 /** What a conversation is called. */
 export function title(conversation: Conversation, groupName: string | undefined, called: Names = asIs): string {
-  return conversation.peer !== undefined ? called(conversation.peer) : (groupName !== undefined && groupName !== "" ? groupName : t("unnamedGroup", { id: conversation.group ?? "" }));
+  return conversation.peer !== undefined ? called(conversation.peer) : (groupName ?? conversation.title) || t("unnamedGroup", { id: conversation.group ?? "" });
 }
 
 /** A user's presence, for display. */

@@ -75,7 +75,7 @@ export class ListView {
     const { client } = this;
     const { id, peer, group, unread, at, last } = conversation;
     const called = (user: string) => client.name(user);
-    const name = title(conversation, group === undefined ? undefined : client.group(group)?.name, called);
+    const name = title(conversation, undefined, called);
     const status = peer === undefined ? undefined : client.roster.status(peer);
     const writing = writingText(client.writing(id), group !== undefined, called);
     const unsent = conversation.outgoing.at(-1)?.content.text?.text;
@@ -84,7 +84,7 @@ export class ListView {
     const line = writing !== "" ? { who: "", words: writing } : said;
     const time = when(at, Date.now());
     const muted = client.muted(id);
-    const signs = { pinned: conversation.pinned, muted, mentioned: conversation.mentioned, marked: unread === 0 && conversation.isMarked("unread") };
+    const signs = { pinned: conversation.pinned, muted, mentioned: conversation.mentioned, marked: unread === 0 && conversation.isMarked("unread"), replies: conversation.threadUnread };
     const picture = pictureOf(client, peer);
     const signature = JSON.stringify([name, status, line, time, unread, chosen, writing, signs, picture]);
     const known = this.rows.get(id);
@@ -108,11 +108,12 @@ export class ListView {
 }
 
 /** What stands beside a conversation's line, with words for screen readers. */
-function marks({ pinned, muted, mentioned, marked }: Record<"pinned" | "muted" | "mentioned" | "marked", boolean>, count: HTMLElement): HTMLElement {
+function marks({ pinned, muted, mentioned, marked, replies }: Record<"pinned" | "muted" | "mentioned" | "marked", boolean> & { replies: number }, count: HTMLElement): HTMLElement {
   const sign = (name: IconName, label: string) => h("span", { class: "sign", attrs: { role: "img", "aria-label": label, title: label } }, icon(name));
   const at = mentioned ? h("span", { class: "unread", text: "@", attrs: { role: "img", "aria-label": t("mentioned") } }) : undefined;
   const dot = marked ? h("span", { class: "unread marked", attrs: { role: "img", "aria-label": t("markedUnread") } }) : undefined;
-  return h("span", { class: "marks" }, pinned ? sign("pin", t("pinned")) : undefined, muted ? sign("bellOff", t("muted")) : undefined, at, dot, count);
+  const inThreads = replies > 0 ? h("span", { class: "unread", text: `↳${replies}`, attrs: { role: "img", "aria-label": t("unreadReplies", { count: replies }) } }) : undefined;
+  return h("span", { class: "marks" }, pinned ? sign("pin", t("pinned")) : undefined, muted ? sign("bellOff", t("muted")) : undefined, at, dot, inThreads, count);
 }
 
 /** The arrows move between the rows. */

@@ -1,6 +1,6 @@
 // Conversation view: messages and composer.
 
-import type { Client, Content, Conversation, Member, Message } from "@stoa/im";
+import type { Client, Content, Conversation, Member, Message, Options } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
 import { arrange } from "../core/rows";
 import { withWords } from "../core/words";
@@ -16,6 +16,7 @@ import { day, statusLine, title, together, writingText } from "./format";
 import { media } from "./media/media";
 import { avatar, iconButton, pictureOf, soon, textButton } from "./parts";
 import { PinsView } from "./pins";
+import { RepliesBar } from "./replies";
 import { EndButton, UnreadLine } from "./unread";
 import { t } from "../words/messages";
 
@@ -53,6 +54,9 @@ export class ThreadView {
   private forward: ForwardView | undefined;
   private readonly join = h("div", { class: "join-group" });
   private readonly joinText = h("span");
+  private readonly repliesBar: RepliesBar;
+  /** The root of the thread whose replies are shown instead of the conversation. */
+  private root: number | undefined;
   private unfolded = 0;
   private fetching = false;
   private readonly entering: Promise<void>;
@@ -63,6 +67,7 @@ export class ThreadView {
   private isOpening = false;
   private readonly actions: BubbleActions = {
     reply: (message) => this.take(() => this.compose.answer(message)),
+    openThread: ({ seq }) => this.openThread(seq),
     edit: (message) => this.take(() => this.compose.change(message)),
     recall: (message) => void this.carry(this.client.recall(this.id, message.seq)),
     react: (message, reaction) => void this.react(message, reaction),
@@ -71,7 +76,7 @@ export class ThreadView {
     joinCall: () => void this.carry(openCall(this.client, () => this.client.calls.join(this.id)).catch(explainEndedCall)),
     forward: (message) => this.take(() => void this.carry(this.askWhereTo(message))),
     pin: ({ seq, pinned }) => this.take(() => void this.carry(this.client.ask({ pinMessage: { conversation: this.id, seq: String(seq), unpin: pinned } }).then(() => this.pins.refresh()))),
-    hide: ({ seq }) => void this.carry(this.client.ask({ hideMessages: { conversation: this.id, seqs: [String(seq)] } }).then(() => this.hidden(seq))),
+    hide: ({ seq }) => void this.carry(this.client.hide(this.id, seq)),
     resend: ({ cmid }) => void this.client.resend(this.id, cmid),
     discard: ({ cmid }) => this.client.discard(this.id, cmid),
     unfold: ({ seq }) => {
@@ -91,16 +96,17 @@ export class ThreadView {
     this.uploads = Uploads.of(client);
     this.unlisten = this.uploads.on(soon(() => this.element.isConnected && this.render()));
     this.unreadLine = new UnreadLine(this.conversation);
-    this.isOpening = this.unreadLine.isNeeded;
+    this.isOpening = this.unreadLine.isNeeded && client.ready;
+    this.repliesBar = new RepliesBar(client, id, (root) => this.openThread(root));
     const carry = (work: Promise<void>) => void this.carry(work);
     this.compose = new Compose(client, this.conversation, {
       send: (content, options) => {
         this.follow();
-        void client.send(id, content, options);
+        void client.send(id, content, this.inThread(options));
       },
       upload: (chosen, options) => {
         this.follow();
-        this.uploads.add(id, chosen, options);
+        this.uploads.add(id, chosen, this.inThread(options));
       },
       edit: ({ seq }, content) => carry(client.edit(id, seq, content)),
       fail: (text) => this.fail(text),
@@ -109,7 +115,7 @@ export class ThreadView {
     this.join.append(this.joinText, ask);
     this.pins = new PinsView(client, id, (seq) => void this.reveal(seq));
     const logArea = h("div", { class: "log-area" }, this.log, this.endButton.element);
-    this.element = h("section", { class: "thread", attrs: { "aria-label": t("conversation"), "data-drop-hint": t("dropFiles") } }, this.header(back), this.details, this.pins.element, logArea, this.failure, this.join, this.compose.element);
+    this.element = h("section", { class: "thread", attrs: { "aria-label": t("conversation"), "data-drop-hint": t("dropFiles") } }, this.header(back), this.details, this.pins.element, this.repliesBar.element, logArea, this.failure, this.join, this.compose.element);
     show(this.failure, false);
     this.log.addEventListener("scroll", () => this.onScroll());
     // The tray and the panels take room from the log.
@@ -118,6 +124,7 @@ export class ThreadView {
     this.render();
     this.refreshMembers();
     this.entering = this.client.enter(id);
+    client.threads.watch(id);
     void this.carry(this.entering.then(() => this.pins.refresh()));
     if (this.isOpening) void this.openAtUnread();
     if (this.conversation.isMarked("unread")) carry(client.settings.mark(id, "unread", false));
@@ -129,6 +136,7 @@ export class ThreadView {
     this.closeDetails?.();
     this.compose.close();
     this.client.settings.flush();
+    this.client.threads.unwatch(this.id);
     this.client.leave(this.id);
     this.element.remove();
   }
@@ -154,6 +162,7 @@ export class ThreadView {
   /** Draws what there is now. */
   render(): void {
     this.renderHead();
+    this.repliesBar.render(this.root);
     const before = this.log.scrollHeight - this.log.scrollTop;
     // Only older messages, which come in above, would move what the reader looks at.
     const first = this.firstSeq();
@@ -178,6 +187,7 @@ export class ThreadView {
       return this.fail(failureText(error));
     }
     this.following = false;
+    this.root = this.conversation.log?.messages.find((message) => message.seq === seq)?.thread;
     this.render();
     const found = this.log.querySelector(`[data-seq="${seq}"]`);
     if (found === null) return this.fail(t("tooFarBack"));
@@ -209,7 +219,34 @@ export class ThreadView {
   /** Marks the messages as read once the reader has reached their end. */
   markRead(): void {
     this.endButton.render(this.following, this.log, this.list, this.conversation.read);
-    if (!this.isOpening && this.following && document.visibilityState === "visible" && this.conversation.log !== undefined) this.client.read(this.id);
+    const isAtEnd = !this.isOpening && this.following && document.visibilityState === "visible";
+    if (!isAtEnd || !this.client.ready || this.conversation.log === undefined) return;
+
+    if (this.root === undefined) this.client.read(this.id);
+    // If it fails, the next drawing tries again.
+    else this.client.threads.read(this.id, this.root).catch(() => {});
+  }
+
+  /** Shows the thread of a message, or without one the conversation. */
+  private openThread(root: number | undefined): void {
+    this.root = root;
+    this.unfolded = 0;
+    this.more = true;
+    this.toEnd();
+    if (root !== undefined) void this.older();
+  }
+
+  private inThread(options: Options): Options {
+    return this.root === undefined ? options : { ...options, thread: String(this.root) };
+  }
+
+  /** The messages of the conversation, or the root of the open thread and its replies. */
+  private shown(): Message[] {
+    const { conversation, root } = this;
+    if (root === undefined) return conversation.timeline();
+
+    const first = conversation.log?.messages.find(({ seq }) => seq === root) ?? conversation.threads.get(root)?.message;
+    return [...(first === undefined ? [] : [first]), ...conversation.timeline(root)];
   }
 
   /** Fetches the messages back to the first unread one, and scrolls to its line. */
@@ -275,8 +312,9 @@ export class ThreadView {
       previous = undefined;
       put(`day ${text}`, text, () => h("li", { class: "day", text }));
     };
-    const firstUnread = this.unreadLine.firstOf(conversation.log?.messages ?? []);
-    for (const message of conversation.log?.messages ?? []) {
+    const messages = this.shown();
+    const firstUnread = this.root === undefined ? this.unreadLine.firstOf(messages) : undefined;
+    for (const message of messages) {
       if (message.gone === "GONE_HOW_DELETED") continue;
       date(message.at);
       if (message === firstUnread) {
@@ -288,7 +326,7 @@ export class ThreadView {
       put(key, signature(client, conversation, message, place), () => bubble(client, conversation, message, place, this.mediaOf(key, message.content), this.actions));
       previous = message.content?.tip === undefined ? message : undefined;
     }
-    for (const outgoing of conversation.outgoing) {
+    for (const outgoing of conversation.unsent(this.root)) {
       date(outgoing.at);
       const joined = together(previous, { sender: client.user, at: outgoing.at });
       put(outgoing.cmid, `out ${outgoing.failure} ${joined}`, () => outgoingBubble(outgoing, joined, client.name(client.user), this.mediaOf(outgoing.cmid, outgoing.content), this.actions));
@@ -379,12 +417,6 @@ export class ThreadView {
     else await this.client.enter(this.id);
   }
 
-  /** A message is gone for the reader alone; the other devices hear of it. */
-  private hidden(seq: number): void {
-    this.conversation.log?.hide(seq);
-    this.render();
-  }
-
   /** Closes what is unfolded, and takes a message up. */
   private take(work: () => void): void {
     this.unfolded = 0;
@@ -394,15 +426,10 @@ export class ThreadView {
 
   private async react(message: Message, reaction: string): Promise<void> {
     this.unfolded = 0;
-    await this.carry(this.toggle(message.seq, reaction));
+    // A bubble is not drawn anew when only the user's own reactions have arrived.
+    const { ownReactions } = this.shown().find(({ seq }) => seq === message.seq) ?? message;
+    await this.carry(this.client.react(this.id, message.seq, reaction, ownReactions.includes(reaction)));
     this.render();
-  }
-
-  /** Gives a reaction, or takes it back if it was given. */
-  private async toggle(seq: number, reaction: string): Promise<void> {
-    const asked = { reactionsGet: { conversation: this.id, seq: String(seq), reaction, limit: 100 } };
-    const { users } = await this.client.ask<{ users?: string[] }>(asked);
-    await this.client.react(this.id, seq, reaction, users?.includes(this.client.user) ?? false);
   }
 
   private onScroll(): void {
@@ -414,7 +441,8 @@ export class ThreadView {
 
   private async older(): Promise<void> {
     this.fetching = true;
-    await this.carry(this.client.older(this.id).then((more) => void (this.more = more)));
+    const page = this.root === undefined ? this.client.older(this.id) : this.client.threads.older(this.id, this.root);
+    await this.carry(page.then((more) => void (this.more = more)));
     this.fetching = false;
   }
 

@@ -1,6 +1,6 @@
 // Messages view: conversation list and one conversation side by side; on a phone, one at a time.
 
-import { Client, platform, type LinkState, type LogIn } from "@stoa/im";
+import { Client, IndexedDbStore, platform, type LinkState, type LogIn } from "@stoa/im";
 import { ownBase } from "../core/base";
 import { brandName } from "../core/brand";
 import { h, setAttr, setText, show } from "../core/dom";
@@ -16,13 +16,12 @@ import { failureText } from "./failure";
 import { enter, keptLogIn, leave, tokenSource } from "./account/login";
 import { PushApi } from "./notify/api";
 import { Notifier } from "./notify/notifier";
+import { keepPageOffline } from "./offline";
 import { counter, iconButton, soon, textButton } from "./parts";
 import { restorePresence } from "./presence";
-import { neighboursOf } from "@stoa/im/tabs/browser";
 import { ownConversation } from "./own";
 import { backToList, browsing, invitationCode, MESSAGES_HASH, named, openThread, threadHash } from "./route";
 import { SearchView } from "./search";
-import { Tabs } from "@stoa/im/tabs/tabs";
 import { ThreadView } from "./thread";
 import { Uploads } from "./write/uploads";
 import { t } from "../words/messages";
@@ -74,8 +73,6 @@ type Side = "chats" | "people" | "me";
 class Desk {
   readonly element: HTMLElement;
   private readonly client: Client;
-  /** The same user's messages in other tabs; undefined where the browser cannot tell. */
-  private readonly tabs: Tabs | undefined;
   private readonly list: ListView;
   private readonly people = h("div", { class: "pane people-pane" });
   private readonly search: SearchView;
@@ -105,6 +102,7 @@ class Desk {
   /** The code of the invitation that is being shown. */
   private invitation: string | undefined;
   private isClosed = false;
+  private isLoggingOut = false;
   private wasReady = false;
   private sought: { id: string; seq: number } | undefined;
 
@@ -112,9 +110,8 @@ class Desk {
     user: string,
     private readonly gone: () => void,
   ) {
-    const neighbours = neighboursOf(user);
-    this.tabs = neighbours && new Tabs(platform(), neighbours, () => this.connect());
-    this.client = new Client({ host: this.tabs?.shared() ?? platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user) });
+    const store = new IndexedDbStore(ownBase(), user);
+    this.client = new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
     this.list = new ListView(this.client, go);
     this.notifier = new Notifier(this.client, new PushApi(this.client.rest), soon(() => this.renderNotifications()), (id) => void (id !== "" && go(id)));
     const accept = textButton(t("turnOn"), "quiet", () => void this.notifier.turnOn());
@@ -128,8 +125,8 @@ class Desk {
     this.search = new SearchView(this.client, found, () => this.renderLists());
     this.sides = { chats: this.tabButton("chats", t("chats"), this.unread.element), people: this.tabButton("people", t("people"), this.asking.element), me: this.tabButton("me", t("me")) };
     this.noticeButton = textButton("", "quiet", () => {
-      this.connect();
-      this.tabs?.hurry();
+      this.client.start();
+      this.client.hurry();
     });
     this.notice.append(this.noticeText, this.noticeButton);
     const out = iconButton("out", t("logOut"), () => {
@@ -158,14 +155,15 @@ class Desk {
     this.account?.close();
     this.thread?.close();
     this.notifier.close();
-    this.client.close();
-    this.tabs?.close();
+    void this.client.close();
   }
 
   /** Shows the conversation that the address names, once it is known what there is. */
   route(): void {
     this.followInvitation();
-    const id = this.client.ready ? ownConversation(this.client.user, named(location.hash)) : undefined;
+    const wanted = ownConversation(this.client.user, named(location.hash));
+    const isKnown = this.client.ready || (this.client.conversations.get(wanted ?? "")?.head ?? 0) > 0;
+    const id = isKnown ? wanted : undefined;
     setAttr(this.element, "data-open", id === undefined ? undefined : "");
     if (id !== undefined && id === this.thread?.id) return this.reveal();
     if (id === this.thread?.id) return;
@@ -185,13 +183,11 @@ class Desk {
   }
 
   private logOut(): void {
-    void this.notifier.stop();
-    void leave(this.client.user).then(this.gone);
-  }
+    if (this.isLoggingOut) return;
+    this.isLoggingOut = true;
 
-  private connect(): void {
-    if (this.client.state.kind === "ended") this.client.start();
-    else this.client.hurry();
+    void this.notifier.stop();
+    void Promise.allSettled([leave(this.client.user), this.client.erase()]).then(this.gone);
   }
 
   /** Shows the message that was sought, if it is in the conversation that is open. */
@@ -233,12 +229,12 @@ class Desk {
     const seen = () => {
       this.thread?.markRead();
       if (document.visibilityState === "hidden") client.settings.flush();
-      else this.tabs?.check();
+      else client.resume();
     };
     const hurry = () => client.hurry();
     const warn = (event: BeforeUnloadEvent) => {
       const isWaiting = [...client.conversations.values()].some(({ outgoing }) => outgoing.some(({ failure }) => failure === undefined));
-      if (isWaiting) event.preventDefault();
+      if (isWaiting && client.storeFailure !== undefined) event.preventDefault();
     };
     const onKey = (event: KeyboardEvent) => {
       if (event.key !== "k" || !(event.ctrlKey || event.metaKey) || document.querySelector("dialog[open]") !== null) return;
@@ -264,14 +260,22 @@ class Desk {
 
   private renderState(): void {
     const { state, ready } = this.client;
+    if (this.isLoggingOut) return;
     if (state.kind === "ended" && (state.reason === "loggedOut" || state.reason === "disabled")) return this.logOut();
     const text = stateText(state, ready);
     setText(this.noticeText, text);
     show(this.notice, text !== "");
     setText(this.noticeButton, state.kind === "ended" ? t("useHere") : t("tryNow"));
     show(this.noticeButton, state.kind === "ended" || isAway(state));
+
+    // A conversation that was opened from the store opens again, at the first of the messages that the sync has found.
+    if (ready && !this.wasReady && this.thread !== undefined && this.client.conversation(this.thread.id).unread > 0) {
+      this.thread.close();
+      this.thread = undefined;
+    }
     this.route();
     if (ready && !this.wasReady) {
+      keepPageOffline();
       this.renderLists();
       this.focusList();
     }
@@ -354,6 +358,7 @@ function isAway(state: LinkState): boolean {
 function stateText(state: LinkState, ready: boolean): string {
   switch (state.kind) {
     case "idle":
+    case "suspended":
       return "";
     case "connecting":
       return isAway(state) ? t("connectingLong") : state.tries === 0 && !ready ? "" : t("connecting");

@@ -1,7 +1,8 @@
-// The service worker: shows pushes, and opens their conversation at a click. It handles no requests and caches nothing.
+// The service worker: shows pushes, opens their conversation at a click, and has the messages page while offline.
 
 import { threadHash } from "../messages/route";
-import { closeNotices, dataOf, setBadge, showNotice, type Notice, type WorkerMessage } from "./protocol";
+import { keepPage, responseFor } from "./page_cache";
+import { closeNotices, dataOf, KEEP_PAGE, setBadge, showNotice, type Notice, type WorkerMessage } from "./protocol";
 
 // The parts of a worker's scope that are used: TypeScript's own types for it cannot be mixed with those of pages.
 interface Extendable {
@@ -24,6 +25,8 @@ declare const self: {
   clients: { matchAll(which: { includeUncontrolled: boolean }): Promise<Tab[]>; openWindow(url: string): Promise<unknown> };
   skipWaiting(): Promise<void>;
   addEventListener(type: "install", listener: () => void): void;
+  addEventListener(type: "message", listener: (event: Extendable & { data: unknown }) => void): void;
+  addEventListener(type: "fetch", listener: (event: { request: Request; respondWith(response: Promise<Response>): void }) => void): void;
   addEventListener(type: "push", listener: (event: Push) => void): void;
   addEventListener(type: "notificationclick", listener: (event: Extendable & { notification: Notification }) => void): void;
 };
@@ -34,6 +37,13 @@ const ANSWER_MS = 500;
 const UNREADABLE: Notice = { title: "Messages", body: "New message", silent: false, data: {} };
 
 self.addEventListener("install", () => void self.skipWaiting());
+self.addEventListener("message", (event) => {
+  if (event.data === KEEP_PAGE) event.waitUntil(keepPage(self.registration.scope));
+});
+self.addEventListener("fetch", (event) => {
+  const response = responseFor(event.request, self.registration.scope);
+  if (response !== undefined) event.respondWith(response);
+});
 self.addEventListener("push", (event) => event.waitUntil(receive(event)));
 self.addEventListener("notificationclick", (event) => {
   event.notification.close();

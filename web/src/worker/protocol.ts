@@ -3,6 +3,9 @@
 /** The worker's address, relative to the page. Browsers keep it with the subscription, so it never changes. */
 export const WORKER_URL = "service-worker.js";
 
+/** What the page posts to have the worker keep its files. */
+export const KEEP_PAGE = "keepPage";
+
 /** The `data` of a notification; pushes carry it, as docs/chat/push.md describes. */
 export interface NoticeData {
   event?: string;

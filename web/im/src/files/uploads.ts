@@ -12,7 +12,7 @@ const STALL_MS = 90_000;
 /** Failures in a row before an upload gives up: about two minutes. */
 const TRIES_MAX = 14;
 /** Statuses after which a later try may work. 0: no response. */
-const PASSING = [0, 408, 409, 423, 429, 460, 500, 502, 503, 504];
+export const PASSING = [0, 408, 409, 423, 429, 460, 500, 502, 503, 504];
 const TUS = { "tus-resumable": "1.0.0" };
 
 /** How to upload. */
@@ -36,7 +36,7 @@ type Call = Omit<HttpRequest, "url" | "signal"> & { path: string; signal?: Abort
 export class Uploads {
   constructor(
     private readonly host: Host,
-    private readonly origin: string,
+    protected readonly origin: string,
     private readonly path: string,
     private readonly tokens: TokenSource,
     private readonly transport: Transport = platformTransport,

@@ -1,7 +1,7 @@
 // State of one conversation for one user.
 
 import { groupOf, peerOf } from "../ids.js";
-import { readMessage, type Log, type Message } from "./log.js";
+import { readMessage, threadOf, type Log, type Message } from "./log.js";
 import { long, type Content, type Options, type WireConversation } from "../wire.js";
 
 /** Cursors of others kept for one conversation. */
@@ -20,7 +20,29 @@ export interface Outgoing {
   failure: string | undefined;
   /** The error code of the refusal. */
   failureCode?: number;
+  /** The name of that code, such as `Muted`. */
+  failureName?: string;
+  /** Present until its file is uploaded. `content` has only the file's name and size so far. */
+  upload?: { name: string; id?: string; sentBytes: number };
 }
+
+/** A thread, as the user sees it. */
+export interface Thread {
+  /** The `seq` of the message that it begins with. */
+  root: number;
+  /** That message, if the user can see it. */
+  message: Message | undefined;
+  replies: number;
+  /** The `seq` of the newest reply. */
+  lastSeq: number;
+  /** The `seq` up to which the user has read the replies. */
+  read: number;
+  unread: number;
+  following: boolean;
+}
+
+/** The stored form of a conversation. */
+export type ConversationRow = Partial<Conversation> & { peerCursor: Cursor | undefined };
 
 /** A member's delivery and read cursors. */
 export interface Cursor {
@@ -34,13 +56,22 @@ export class Conversation {
   readonly peer: string | undefined;
   /** The group, in a group's. */
   readonly group: string | undefined;
+  /** The name of the group, or of the peer's profile. It may be empty. */
+  title = "";
+  avatar = "";
   head = 0;
+  /** The first message that the user can see. */
   first = 1;
   revision = 0;
+  /** The time of the last message, or of joining if that was later. */
   at = 0;
   read = 0;
+  /** The server does not have `read` yet. */
+  hasUnsentRead = false;
   delivered = 0;
   unread = 0;
+  /** Unread replies in the threads that the user follows. `unread` leaves all replies out. */
+  threadUnread = 0;
   members = 0;
   pinned = false;
   /** The user's own marks, as bits. */
@@ -60,6 +91,8 @@ export class Conversation {
   log: Log | undefined;
   outgoing: Outgoing[] = [];
   readonly cursors = new Map<string, Cursor>();
+  /** The threads that were fetched, by root. */
+  readonly threads = new Map<number, Thread>();
 
   constructor(
     readonly id: string,
@@ -74,44 +107,65 @@ export class Conversation {
     return (this.marks & MARKS[mark]) !== 0;
   }
 
-  /** Takes what the server says of it. The head never goes back. */
-  update(wire: WireConversation): void {
+  /** The messages to show, ascending: those outside threads, or with `root` the replies in that thread. */
+  timeline(root?: number): Message[] {
+    if (root !== undefined) return this.log?.replies(root) ?? [];
+    return this.log?.messages.filter(({ thread }) => thread === undefined) ?? [];
+  }
+
+  /** The unacknowledged messages that follow `timeline(root)`. */
+  unsent(root?: number): Outgoing[] {
+    return this.outgoing.filter(({ options }) => threadOf(options) === root);
+  }
+
+  /** Takes what the server says of it. The head never goes back: false if a push was ahead of this. */
+  update(wire: WireConversation): boolean {
     const head = long(wire.head);
-    const older = head < this.head;
-    this.first = Math.max(1, long(wire.first));
+    this.first = Math.max(1, this.first, long(wire.first), long(wire.firstVisible));
     this.revision = Math.max(this.revision, long(wire.revision));
     this.read = Math.max(this.read, long(wire.read));
     this.delivered = Math.max(this.delivered, long(wire.delivered));
+    this.title = wire.title ?? "";
+    this.avatar = wire.avatar ?? "";
     this.members = wire.members ?? 0;
     this.pinned = wire.pinned ?? false;
     this.marks = wire.marks ?? 0;
     this.mutedUntil = long(wire.mutedUntil);
     if (!this.drafting) this.draft = wire.draft ?? "";
     this.role = wire.role;
-    if (older) return;
+    if (this.peer !== undefined) this.cursor(this.peer, { read: long(wire.peerRead), delivered: long(wire.peerDelivered) });
+    if (head < this.head) return false;
+
     this.listed = wire.listed ?? false;
     this.head = head;
-    this.at = Math.max(this.at, long(wire.at));
+    this.at = long(wire.activeAt ?? wire.at);
     this.unread = this.read >= head ? 0 : long(wire.unread);
-    if (this.unread === 0) this.mentioned = false;
-    if (wire.last !== undefined) this.last = readMessage(wire.last);
+    this.threadUnread = long(wire.threadUnread);
+    this.mentioned = this.read < head && (wire.mentioned ?? false);
+
+    const last = wire.last && readMessage(wire.last);
+    if (last === undefined || last.seq !== this.last?.seq || last.revision >= this.last.revision) this.last = last;
+    return true;
   }
 
-  /** Counts a message that was pushed. */
-  saw(message: Message): void {
-    this.settle(message.sender, message.cmid);
+  /** Counts a message that is new. `isSentNow`: it is known not to be a scheduled one, which reads nothing. */
+  saw(message: Message, isSentNow = false): void {
     if (message.seq <= this.head) return;
     this.head = message.seq;
-    this.at = message.at;
+    this.at = Math.max(this.at, message.at);
     this.last = message;
     this.listed = true;
-    const own = message.sender === this.me;
+    if (message.thread !== undefined || message.seq <= this.read) return;
+
+    if (message.sender === this.me) {
+      if (isSentNow || this.unread === 0) this.readTo(message.seq);
+      return;
+    }
+    const { mentions, mentionAll, noUnread } = message.options;
     // As on the server, a group's notices have no sender and do not count.
-    const counts = message.sender !== "" && message.options.noUnread !== true;
-    if (own) this.readTo(message.seq);
-    else if (counts && message.seq > this.read) this.unread += 1;
-    const { mentions, mentionAll } = message.options;
-    if (!own && message.seq > this.read && (mentionAll === true || mentions?.includes(this.me) === true)) this.mentioned = true;
+    if (message.sender !== "" && noUnread !== true) this.unread += 1;
+    if (mentionAll === true || mentions?.includes(this.me) === true) this.mentioned = true;
+    if (message.sender === this.peer) this.cursor(message.sender, { read: message.seq, delivered: message.seq });
   }
 
   /** Takes a message that was changed. */
@@ -119,6 +173,25 @@ export class Conversation {
     if (this.last?.seq === message.seq && this.last.revision <= message.revision) this.last = message;
     this.revision = Math.max(this.revision, message.revision);
     this.log?.change(message);
+  }
+
+  /** Forgets what the server has said of its messages, so that `update` may go back. */
+  rewind(): void {
+    Object.assign(this, { head: 0, first: 1, revision: 0, delivered: 0, unread: 0, threadUnread: 0, mentioned: false, last: undefined });
+    if (!this.hasUnsentRead) this.read = 0;
+    this.cursors.clear();
+    this.threads.clear();
+  }
+
+  /** What is stored of it. */
+  row(): ConversationRow {
+    const { id: _id, me: _me, peer, group: _group, log: _log, outgoing: _outgoing, threads: _threads, cursors, ...fields } = this;
+    return { ...fields, peerCursor: cursors.get(peer ?? "") };
+  }
+
+  restore({ peerCursor, ...fields }: ConversationRow): void {
+    Object.assign(this, fields);
+    if (peerCursor !== undefined && this.peer !== undefined) this.cursors.set(this.peer, peerCursor);
   }
 
   /** The user has read up to `seq`, here or elsewhere. */
@@ -150,10 +223,5 @@ export class Conversation {
       if (cursor.delivered >= seq) delivered += 1;
     }
     return { read, delivered };
-  }
-
-  /** An outgoing message has come back or was acknowledged. */
-  settle(sender: string, cmid: string): void {
-    if (sender === this.me && this.outgoing.length > 0) this.outgoing = this.outgoing.filter((one) => one.cmid !== cmid);
   }
 }

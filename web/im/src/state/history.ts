@@ -1,9 +1,13 @@
-// Message history: pulls the newest and older pages, gaps and revisions.
+// Message history: takes pages from the store or pulls them, and follows gaps, revisions and expiry.
 
+import { Backlog } from "../backlog.js";
+import type { Page } from "../store/archive.js";
+import { long, type Messages } from "../wire.js";
+import { type Context, ignore } from "./context.js";
 import type { Conversation } from "./conversation.js";
-import type { Host } from "../host.js";
-import { Log, readMessage } from "./log.js";
-import { long, type Body, type Messages, type WireMessage } from "../wire.js";
+import type { ConversationList } from "./conversation_list.js";
+import { Expiry } from "./expiry.js";
+import { expired, expiryOf, Log, type Message, readMessage } from "./log.js";
 
 /** A gap in pushed messages may close by itself for this long. */
 const GAP_MS = 300;
@@ -12,46 +16,115 @@ const PAGE = 50;
 const PULL_PAGE = 100;
 /** Who missed more than this begins with the newest page again. */
 const FAR = 500;
-/** Unread groups that are queried for mentions at once. */
-const MENTIONS_MAX = 10;
-/** Messages of one conversation that stay here. */
-export const LOG_MAX = 5_000;
+/** Messages of one conversation that stay in memory. */
+const LOG_MAX = 5_000;
+/** Conversations whose messages stay in memory, and how many of one that is not open. */
+const LOGS_MAX = 12;
+const LOG_CLOSED_MAX = 100;
 
-/** Keeps logs complete. `told` is called with the conversation whose messages have changed. */
+/** Keeps logs, and the stored history, complete. */
 export class History {
+  readonly expiry: Expiry;
+  /** Conversations whose messages have changed on the server. */
+  readonly revised = new Backlog((id) => this.revise(this.conversations.get(id), true));
   private readonly gaps = new Map<string, () => void>();
-  private readonly running = new Map<string, Promise<void>>();
+  private readonly running = new Map<string, { done: Promise<void>; again: boolean }>();
+  /** Conversations with a log, the longest unused first. */
+  private readonly recent = new Set<string>();
 
+  /** `fetched` is called with the messages of each page from the server. */
   constructor(
-    private readonly host: Host,
-    private readonly me: string,
-    private readonly ask: <T>(body: Body) => Promise<T>,
-    private readonly told: (id: string) => void,
-  ) {}
+    private readonly context: Context,
+    private readonly conversations: ConversationList,
+    private readonly fetched: (conversation: Conversation, messages: Message[]) => void,
+  ) {
+    this.expiry = new Expiry(context.host, (id, now) => this.expire(id, now));
+  }
 
   end(): void {
     for (const cancel of this.gaps.values()) cancel();
     this.gaps.clear();
+    this.expiry.end();
   }
 
-  /** Something is missing: it may be under way, else it is pulled. */
+  /** Shows the newest stored page at once, and then catches up. */
+  async enter(conversation: Conversation): Promise<void> {
+    this.conversations.open.add(conversation.id);
+    this.keepRecent(conversation.id);
+
+    if (conversation.log === undefined && this.context.storage.isUsable) {
+      const page = await this.context.archive.page(conversation.id, PAGE);
+      if (page !== undefined && conversation.log === undefined) this.beginLog(conversation, page);
+    }
+    await this.catchUp(conversation);
+
+    // The store may have had only the messages that were pushed last.
+    const { log } = conversation;
+    const isShort = this.context.storage.isUsable && log !== undefined && log.high - log.low + 1 < PAGE;
+    if (isShort || conversation.timeline().length === 0) await this.older(conversation);
+  }
+
+  leave(id: string): void {
+    this.conversations.open.delete(id);
+    this.conversations.all.get(id)?.log?.shorten(LOG_CLOSED_MAX);
+  }
+
+  /** Takes a message that was pushed or acknowledged. Call it before the conversation counts it. */
+  offer(conversation: Conversation, message: Message): void {
+    const { id, log } = conversation;
+    const offered = log?.offer(message);
+    if (offered === "ahead") this.gap(conversation);
+    log?.shorten(LOG_MAX);
+    this.expiry.note(id, expiryOf(message));
+
+    // Whatever changes a message that is new has a later revision than those known.
+    const revision = message.seq > conversation.head ? conversation.revision : offered === "added" ? log?.revision : undefined;
+    if (revision === undefined) this.change(conversation, message);
+    else this.context.archive.add(id, { low: message.seq, high: message.seq, messages: [message], revision });
+  }
+
+  /** Takes the push of a changed message. */
+  change(conversation: Conversation, pushed: Message): void {
+    // Pushes do not say which reactions are the user's. The old ones stand in until the revisions are fetched.
+    const old = conversation.log?.messages.find(({ seq }) => seq === pushed.seq);
+    const message = { ...pushed, ownReactions: old?.ownReactions.filter((reaction) => reaction in pushed.reactions) ?? [] };
+
+    conversation.changed(message);
+    this.context.archive.change(conversation.id, [message]);
+  }
+
+  /** Something is missing: it may be in flight, else it is pulled. */
   gap(conversation: Conversation): void {
     const { id } = conversation;
     if (this.gaps.has(id)) return;
-    const look = () => {
+
+    const look = (): void => {
       this.gaps.delete(id);
-      if (missing(conversation)) this.catchUp(conversation).catch(() => {});
+      if (missing(conversation)) this.catchUp(conversation).catch(ignore);
     };
-    this.gaps.set(id, this.host.after(GAP_MS, look));
+    this.gaps.set(id, this.context.host.after(GAP_MS, look));
   }
 
-  /** Fetches a page of older messages; false when there are none, or no room for more. */
+  /** Adds older messages until one is no reply in a thread; false when there are no more, or no room for them. */
   async older(conversation: Conversation): Promise<boolean> {
-    const { id, log, first } = conversation;
-    if (log === undefined || log.low <= first || log.messages.length >= LOG_MAX) return false;
-    const page = await this.ask<Messages>({ pull: { conversation: id, from: String(log.low - 1), down: true, limit: PAGE } });
-    prepend(conversation, log, page);
-    this.told(id);
+    const { id, log } = conversation;
+    if (log === undefined) return false;
+
+    let messages: Message[] = [];
+    while (messages.every(({ thread }) => thread !== undefined)) {
+      if (log.low <= conversation.first || log.messages.length >= LOG_MAX || log !== conversation.log) return false;
+
+      const high = log.low - 1;
+      const stored = this.context.storage.isUsable ? await this.context.archive.page(id, PAGE, high) : undefined;
+      const page = stored ?? (await this.pullDown(conversation, high));
+      if (log.low > high + 1) continue;
+
+      messages = this.unexpired(id, page.messages);
+      log.prepend(messages, page.low);
+      log.revision = Math.min(log.revision, page.revision);
+      this.conversations.changed(id);
+    }
+    if (log.revision < conversation.revision) this.revised.add(id);
     return log.low > conversation.first;
   }
 
@@ -59,84 +132,157 @@ export class History {
   catchUp(conversation: Conversation): Promise<void> {
     const { id } = conversation;
     const running = this.running.get(id);
-    if (running !== undefined) return running;
-    const work = this.pull(conversation).finally(() => this.running.delete(id));
-    this.running.set(id, work);
-    return work;
+    if (running !== undefined) {
+      running.again = true;
+      return running.done;
+    }
+
+    const run = { done: Promise.resolve(), again: true };
+    const repeat = async (): Promise<void> => {
+      try {
+        while (run.again) {
+          run.again = false;
+          await this.pull(conversation);
+        }
+      } finally {
+        this.running.delete(id);
+      }
+    };
+    this.running.set(id, run);
+    run.done = repeat();
+    return run.done;
   }
 
-  /** Fetches the messages that were changed. */
-  async revise(conversation: Conversation): Promise<void> {
-    const { id, log } = conversation;
-    for (let more = log !== undefined; more && log !== undefined; ) {
-      const body = { revisionsGet: { conversation: id, after: String(log.revision), limit: PULL_PAGE } };
-      const page = await this.ask<{ messages?: WireMessage[]; revision?: string; more?: boolean }>(body);
-      for (const wire of page.messages ?? []) conversation.changed(readMessage(wire));
-      log.revision = Math.max(log.revision, long(page.revision));
+  /** Fetches the changes of the messages that are in memory or stored. */
+  async revise(conversation: Conversation, isBackground = false): Promise<void> {
+    const { archive, storage, request, requestInBackground } = this.context;
+    const { id } = conversation;
+    const coverage = storage.writesCache ? await archive.coverage(id) : undefined;
+
+    let after = Math.min(conversation.log?.revision ?? Number.POSITIVE_INFINITY, coverage?.revision ?? Number.POSITIVE_INFINITY);
+    for (let more = Number.isFinite(after); more; ) {
+      const page = await (isBackground ? requestInBackground : request)("revisionsGet", { conversation: id, after: String(after), limit: PULL_PAGE });
+      const messages = (page.messages ?? []).map(readMessage);
+      const revision = long(page.revision);
+
+      for (const message of messages) conversation.changed(message);
+      archive.change(id, messages, { low: after, high: revision });
+      const { log } = conversation;
+      if (log !== undefined && log.revision >= after) log.revision = Math.max(log.revision, revision);
+
+      this.conversations.changed(id);
+      after = revision;
       more = page.more ?? false;
     }
-    this.told(id);
   }
 
   /** Fetches how far the others have come. */
   async cursors(conversation: Conversation): Promise<void> {
-    type Page = { cursors?: { user: string; read?: string; delivered?: string }[] };
-    const page = await this.ask<Page>({ cursorsGet: { conversation: conversation.id, limit: PULL_PAGE } });
+    const page = await this.context.request("cursorsGet", { conversation: conversation.id, limit: PULL_PAGE });
     for (const { user, read, delivered } of page.cursors ?? []) {
-      if (user !== this.me) conversation.cursor(user, { read: long(read), delivered: long(delivered) });
+      if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered) });
     }
-    this.told(conversation.id);
+    this.conversations.changed(conversation.id);
   }
 
-  /** Asks whether what was missed in groups means the user. */
-  async meant(conversations: Conversation[]): Promise<void> {
-    const groups = conversations.filter((one) => one.group !== undefined && one.unread > 0 && !one.mentioned);
-    for (const conversation of groups.slice(0, MENTIONS_MAX)) {
-      const { seqs } = await this.ask<{ seqs?: string[] }>({ mentionsGet: { conversation: conversation.id } });
-      conversation.mentioned = conversation.unread > 0 && (seqs?.length ?? 0) > 0;
+  /** Makes up for what an earlier run did not get to: changes that it knew of, and expiry. */
+  async checkArchive(): Promise<void> {
+    for (const [id, { revision, expiresAt }] of await this.context.archive.coverages()) {
+      if (revision < (this.conversations.all.get(id)?.revision ?? 0)) this.revised.add(id);
+      if (expiresAt !== undefined) this.expiry.note(id, expiresAt);
     }
+  }
+
+  /** Drops all history, because changes to it were missed. Open conversations fetch theirs again. */
+  reset(): void {
+    this.context.archive.clear();
+    for (const conversation of this.conversations.all.values()) conversation.log = undefined;
   }
 
   private async pull(conversation: Conversation): Promise<void> {
-    const { id, log } = conversation;
-    if (log === undefined || conversation.head - log.high > FAR) await this.newest(conversation);
-    const current = conversation.log;
-    if (current === undefined) return;
-    for (let more = missing(conversation); more; ) {
-      const page = await this.ask<Messages>({ pull: { conversation: id, from: String(current.high + 1), limit: PULL_PAGE } });
-      const next = page.next === undefined ? undefined : long(page.next);
-      const messages = (page.messages ?? []).map(readMessage);
-      for (const message of messages) conversation.settle(message.sender, message.cmid);
-      current.extend(messages, next === undefined ? long(page.head) : next - 1);
-      current.shorten(LOG_MAX);
-      more = next !== undefined;
-      this.told(id);
+    const { id, head } = conversation;
+    if (head === 0) conversation.log ??= new Log();
+    if (conversation.log === undefined || head - conversation.log.high > FAR) this.beginLog(conversation, await this.pullDown(conversation));
+
+    const { log } = conversation;
+    while (log !== undefined && log === conversation.log && missing(conversation)) {
+      const low = log.high + 1;
+      const response = await this.context.request("pull", { conversation: id, from: String(low), limit: PULL_PAGE });
+      const high = response.next === undefined ? long(response.head) : long(response.next) - 1;
+      if (log !== conversation.log) return;
+
+      log.extend(this.take(conversation, response, low, high).messages, high);
+      log.shorten(LOG_MAX);
+      this.conversations.changed(id);
+      if (response.next === undefined) break;
     }
-    if (conversation.revision > current.revision) await this.revise(conversation);
+    if (log !== undefined && conversation.revision > log.revision) await this.revise(conversation);
   }
 
-  /** Fetches the newest page as the beginning of a log. */
-  private async newest(conversation: Conversation): Promise<void> {
-    const { id, head } = conversation;
-    if (head === 0) {
-      conversation.log = new Log();
-      return;
-    }
-    const page = await this.ask<Messages>({ pull: { conversation: id, from: "0", down: true, limit: PAGE } });
-    const log = new Log(long(page.head));
-    log.revision = long(page.revision);
-    prepend(conversation, log, page);
-    for (const { sender, cmid } of log.messages) conversation.settle(sender, cmid);
+  /** Pulls the page that ends at `high`, or the newest. */
+  private async pullDown(conversation: Conversation, high?: number): Promise<Page> {
+    const response = await this.context.request("pull", { conversation: conversation.id, from: String(high ?? 0), down: true, limit: PAGE });
+    const low = response.next === undefined ? 1 : long(response.next) + 1;
+    return this.take(conversation, response, low, high ?? long(response.head));
+  }
+
+  /** Stores a pulled page, which covers all of its range. */
+  private take(conversation: Conversation, response: Messages, low: number, high: number): Page {
+    const { id } = conversation;
+    const first = Math.max(1, long(response.first));
+    if (first > conversation.first) this.conversations.trim(id, first);
+
+    const messages = this.unexpired(id, (response.messages ?? []).map(readMessage)).sort((a, b) => a.seq - b.seq);
+    const page = { low: Math.min(Math.max(low, first), high + 1), high, messages, revision: long(response.revision) };
+    this.context.archive.add(id, page);
+    this.fetched(conversation, messages);
+    return page;
+  }
+
+  private beginLog(conversation: Conversation, page: Page): void {
+    const log = new Log(page.high);
+    log.revision = page.revision;
+    log.prepend(this.unexpired(conversation.id, page.messages), page.low);
+
     conversation.log = log;
-    this.told(id);
+    this.context.events.emit("messages", conversation.id);
+  }
+
+  private unexpired(id: string, messages: Message[]): Message[] {
+    for (const message of messages) this.expiry.note(id, expiryOf(message));
+    return messages.map((message) => expired(message, this.expiry.now()));
+  }
+
+  private expire(id: string, now: number): void {
+    const { archive } = this.context;
+    archive.expire(id, now);
+    void archive.coverage(id).then((coverage) => (coverage?.expiresAt ?? 0) > now && this.expiry.note(id, coverage?.expiresAt ?? 0));
+
+    const conversation = this.conversations.all.get(id);
+    if (conversation === undefined) return;
+    conversation.log?.expire(now);
+    conversation.last &&= expired(conversation.last, now);
+    for (const message of [...(conversation.log?.messages ?? []), conversation.last]) {
+      if (message !== undefined) this.expiry.note(id, expiryOf(message));
+    }
+    this.conversations.changed(id);
+  }
+
+  private keepRecent(id: string): void {
+    this.recent.delete(id);
+    this.recent.add(id);
+
+    for (const oldest of this.recent) {
+      if (this.recent.size <= LOGS_MAX) return;
+      if (this.conversations.open.has(oldest)) continue;
+
+      this.recent.delete(oldest);
+      const conversation = this.conversations.all.get(oldest);
+      if (conversation !== undefined) conversation.log = undefined;
+    }
   }
 }
 
 function missing({ log, head }: Conversation): boolean {
   return log !== undefined && Math.max(head, log.reached) > log.high;
-}
-
-function prepend(conversation: Conversation, log: Log, page: Messages): void {
-  conversation.first = Math.max(1, long(page.first));
-  log.prepend((page.messages ?? []).map(readMessage), page.next === undefined ? conversation.first : long(page.next) + 1);
 }

@@ -21,7 +21,13 @@ export interface Message {
   revision: number;
   edited: boolean;
   reactions: Record<string, number>;
+  /** Those of `reactions` that the user gave. */
+  ownReactions: string[];
   pinned: boolean;
+  /** The `seq` of the root, if it is a reply in a thread. */
+  thread: number | undefined;
+  /** How many replies the thread has whose root it is. */
+  replies: number;
 }
 
 /** Makes plain numbers of the wire's. */
@@ -39,8 +45,26 @@ export function readMessage(wire: WireMessage): Message {
     revision: long(wire.revision),
     edited: (wire.edits ?? 0) > 0,
     reactions: wire.reactions ?? {},
+    ownReactions: wire.ownReactions ?? [],
     pinned: wire.pinned ?? false,
+    thread: threadOf(options),
+    replies: wire.thread?.replies ?? 0,
   };
+}
+
+/** The root of the thread into which these options send. */
+export function threadOf(options: Options | undefined): number | undefined {
+  return options?.thread === undefined ? undefined : long(options.thread);
+}
+
+/** When the content expires, by the server's clock; infinite if it never does, or is gone. */
+export function expiryOf({ at, content, options }: Message): number {
+  return content === undefined || options.ttlMs === undefined ? Number.POSITIVE_INFINITY : at + long(options.ttlMs);
+}
+
+/** The message without its content, if its time is up. */
+export function expired(message: Message, now: number): Message {
+  return expiryOf(message) > now ? message : { ...message, content: undefined, gone: "GONE_HOW_EXPIRED" };
 }
 
 /** What `offer` made of a message. */
@@ -54,8 +78,10 @@ export class Log {
   messages: Message[] = [];
   low: number;
   high: number;
-  /** The largest revision that is known. */
+  /** The messages have all changes up to this revision. */
   revision = 0;
+  /** By root, the replies that were fetched from before `low`, and the `seq` from which they are complete. */
+  readonly earlierReplies = new Map<number, { low: number; messages: Message[] }>();
   private readonly ahead = new Map<number, Message>();
 
   /** A window that is empty, in front of what follows `high`. */
@@ -71,7 +97,6 @@ export class Log {
 
   /** Takes a message that was pushed. */
   offer(message: Message): Offered {
-    this.revision = Math.max(this.revision, message.revision);
     if (message.seq <= this.high) return "known";
     if (message.seq > this.high + 1) {
       if (this.ahead.size < AHEAD_MAX) this.ahead.set(message.seq, message);
@@ -98,27 +123,39 @@ export class Log {
     this.low = Math.min(this.low, to);
   }
 
-  /** Puts a changed message in the place of the old; false when it is not here or not newer. */
+  /** Puts a changed message in the place of the old; false when it is not here, or older. */
   change(message: Message): boolean {
-    this.revision = Math.max(this.revision, message.revision);
     const waiting = this.ahead.get(message.seq);
     if (waiting !== undefined && waiting.revision < message.revision) this.ahead.set(message.seq, message);
-    const index = this.messages.findIndex(({ seq }) => seq === message.seq);
-    const old = this.messages[index];
-    if (old === undefined || old.revision >= message.revision) return false;
-    this.messages[index] = message;
+
+    const messages = (message.seq < this.low && this.earlierReplies.get(message.thread ?? 0)?.messages) || this.messages;
+    const index = messages.findIndex(({ seq }) => seq === message.seq);
+    const old = messages[index];
+    if (old === undefined || old.revision > message.revision) return false;
+    messages[index] = message;
     return true;
+  }
+
+  /** The replies that are here of a thread, ascending. */
+  replies(root: number): Message[] {
+    const earlier = this.earlierReplies.get(root)?.messages.filter(({ seq }) => seq < this.low) ?? [];
+    return [...earlier, ...this.messages.filter(({ thread }) => thread === root)];
+  }
+
+  /** Takes the content of messages away whose time is up. */
+  expire(now: number): void {
+    this.edit((messages) => messages.map((message) => expired(message, now)));
   }
 
   /** Takes away what lies before `first`. */
   trim(first: number): void {
-    this.messages = this.messages.filter(({ seq }) => seq >= first);
+    this.edit((messages) => messages.filter(({ seq }) => seq >= first));
     this.low = Math.max(this.low, Math.min(first, this.high + 1));
   }
 
   /** Takes single messages away. */
   hide(seq: number): void {
-    this.messages = this.messages.filter((message) => message.seq !== seq);
+    this.edit((messages) => messages.filter((message) => message.seq !== seq));
   }
 
   /** Keeps only the newest `count`. */
@@ -126,6 +163,12 @@ export class Log {
     if (this.messages.length <= count) return;
     this.messages = this.messages.slice(-count);
     this.low = this.messages[0]?.seq ?? this.high + 1;
+    this.earlierReplies.clear();
+  }
+
+  private edit(change: (messages: Message[]) => Message[]): void {
+    this.messages = change(this.messages);
+    for (const thread of this.earlierReplies.values()) thread.messages = change(thread.messages);
   }
 
   private join(): void {

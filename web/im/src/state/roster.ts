@@ -8,6 +8,14 @@ const PAGE = 100;
 const PEOPLE_MAX = 3_000;
 const SUBSCRIPTIONS_MAX = 500;
 
+/** The stored form of the contacts. */
+export interface RosterRow {
+  friends: Friend[];
+  incoming: FriendRequest[];
+  outgoing: FriendRequest[];
+  blocked: string[];
+}
+
 /** A user's contacts. Kept up to date by the client; treat it as read-only. */
 export class Roster {
   readonly friends = new Map<string, Friend>();
@@ -87,10 +95,23 @@ export class Roster {
     }
   }
 
-  /** A new session has no presence subscriptions. */
+  /** A new session has no presence subscriptions, so they are made again. */
   forget(watchMax: number | undefined): void {
+    const users = [...this.watched];
     this.watchMax = Math.min(SUBSCRIPTIONS_MAX, watchMax ?? SUBSCRIPTIONS_MAX);
     this.watched.clear();
+    void this.watch(users);
+  }
+
+  row(): RosterRow {
+    return { friends: [...this.friends.values()], incoming: [...this.incoming.values()], outgoing: [...this.outgoing.values()], blocked: [...this.blocked.keys()] };
+  }
+
+  restore({ friends, incoming, outgoing, blocked }: RosterRow): void {
+    for (const friend of friends) this.friends.set(friend.user, friend);
+    for (const request of incoming) this.incoming.set(request.user, request);
+    for (const request of outgoing) this.outgoing.set(request.user, request);
+    for (const user of blocked) this.blocked.set(user, true);
   }
 
   saw(presences: WirePresence[]): void {

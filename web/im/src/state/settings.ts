@@ -1,6 +1,7 @@
 // Per-conversation settings: pinned, muted, marked, hidden, draft.
 
 import { type Conversation, MARKS } from "./conversation.js";
+import { isEnded } from "../link.js";
 import type { Pacer } from "../pacer.js";
 import { FOREVER, type Body } from "../wire.js";
 
@@ -65,11 +66,19 @@ export class Settings {
     for (const id of [...this.unsent]) this.send(id);
   }
 
+  /** Sends a draft that an earlier run has left unsent. */
+  resendDraft(id: string): void {
+    this.unsent.add(id);
+    this.send(id);
+  }
+
   private send(id: string): void {
     if (!this.unsent.delete(id)) return;
     const done = () => {
       this.find(id).drafting = this.unsent.has(id);
+      this.told(id);
     };
-    void this.ask({ conversationSet: { conversation: id, draft: this.find(id).draft } }).then(done, done);
+    const failed = (error: unknown) => isEnded(error) || done();
+    void this.ask({ conversationSet: { conversation: id, draft: this.find(id).draft } }).then(done, failed);
   }
 }

@@ -1,10 +1,11 @@
 // Cross-tab coordination by Web Locks and BroadcastChannel.
 
-import type { Neighbours, Word } from "./tabs.js";
+import type { Host } from "../host.js";
+import { type Neighbours, Tabs, type Word } from "./tabs.js";
 
 /** The tabs in which `user` reads messages; undefined where the browser has no locks, as on pages without TLS. */
 export function neighboursOf(user: string): Neighbours | undefined {
-  if (!("locks" in navigator) || typeof BroadcastChannel !== "function") return undefined;
+  if (typeof navigator === "undefined" || !("locks" in navigator) || typeof BroadcastChannel !== "function") return undefined;
   const name = `stoa.messages.${user}`;
   const channel = new BroadcastChannel(name);
   return {
@@ -16,6 +17,33 @@ export function neighboursOf(user: string): Neighbours | undefined {
     lead: (force, taken, lost) => lead(name, force, taken, lost),
     name: () => crypto.randomUUID(),
   };
+}
+
+/** A client's place among the tabs, which it takes with its first socket and gives up while it wants none. */
+export class SharedSocket {
+  readonly host: Host;
+  /** Undefined where tabs cannot share. */
+  tabs: Tabs | undefined;
+
+  constructor(host: Host, user: string, hurried: () => void) {
+    this.host = {
+      fetch: (url, init) => host.fetch(url, init),
+      now: () => host.now(),
+      random: () => host.random(),
+      after: (ms, work) => host.after(ms, work),
+      socket: (url, protocol) => {
+        const neighbours = this.tabs === undefined ? neighboursOf(user) : undefined;
+        if (neighbours !== undefined) this.tabs = new Tabs(host, neighbours, hurried);
+        return (this.tabs?.shared() ?? host).socket(url, protocol);
+      },
+    };
+  }
+
+  /** Lets another tab hold the socket. */
+  leave(): void {
+    this.tabs?.close();
+    this.tabs = undefined;
+  }
 }
 
 function lead(name: string, force: boolean, taken: () => void, lost: () => void): () => void {

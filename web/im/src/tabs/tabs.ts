@@ -124,8 +124,8 @@ export class Tabs {
   }
 
   private hear(word: Word): void {
-    if (!this.leading) return this.socket?.tell(word);
-    if (word.kind === "hurry") this.hurried();
+    if (!this.leading) this.socket?.tell(word);
+    else if (word.kind === "hurry") this.hurried();
     else if (word.kind === "hello" && this.socket?.isOpen !== true) this.neighbours.post({ kind: "wait", to: word.from });
     else this.socket?.serve(word);
   }
@@ -170,7 +170,7 @@ class TabSocket implements SocketLike {
   /** This tab is the leader now. Follower sockets start again. */
   lead(): void {
     this.stopWaiting();
-    if (this.state === "following") return this.end(AGAIN);
+    if (this.state === "following") this.end(AGAIN);
     if (this.state !== "waiting") return;
     this.state = "leading";
     const line = this.dial();
@@ -195,21 +195,25 @@ class TabSocket implements SocketLike {
   tell(word: Word): void {
     if (this.state === "closed") return;
     const isFollowing = this.state === "following";
-    // A line that becomes ready while another is followed is that of a new leader.
-    if (word.kind === "ready") return isFollowing ? this.end(AGAIN) : this.ask();
-    if (word.kind === "closed" && isFollowing) return this.end(word.code);
-    if (!("to" in word) && word.kind !== "hear") return;
-    if (word.to !== undefined && word.to !== this.name) return;
-    if (word.kind === "hear") return isFollowing ? this.onmessage?.({ data: word.data }) : undefined;
-    this.stopWaiting();
-    if (word.kind !== "open" || isFollowing) return;
-    this.state = "following";
-    this.onopen?.();
+    if ("to" in word && word.to !== undefined && word.to !== this.name) return;
+    if (word.kind === "open" || word.kind === "wait") this.stopWaiting();
+
+    if (isFollowing) {
+      // A line that becomes ready while another is followed is that of a new leader.
+      if (word.kind === "ready") this.end(AGAIN);
+      if (word.kind === "closed") this.end(word.code);
+      if (word.kind === "hear") this.onmessage?.({ data: word.data });
+    } else if (word.kind === "ready") {
+      this.ask();
+    } else if (word.kind === "open") {
+      this.state = "following";
+      this.onopen?.();
+    }
   }
 
   send(data: string): void {
-    if (this.state === "following") return this.neighbours.post({ kind: "say", from: this.name, data });
-    this.line?.send(this.connected === undefined ? withoutTabSession(data) : data);
+    if (this.state === "following") this.neighbours.post({ kind: "say", from: this.name, data });
+    else this.line?.send(this.connected === undefined ? withoutTabSession(data) : data);
   }
 
   close(code?: number): void {
@@ -240,7 +244,8 @@ class TabSocket implements SocketLike {
     const rid = frame.rid ?? 0;
     if (frame.connect !== undefined) {
       const connected = { ...this.connected, session: NO_SESSION, resumed: false };
-      return this.neighbours.post({ kind: "hear", to: word.from, data: JSON.stringify({ rid, connected }) });
+      this.neighbours.post({ kind: "hear", to: word.from, data: JSON.stringify({ rid, connected }) });
+      return;
     }
     const own = this.nextRid;
     this.nextRid = own >= 2 ** 31 - 1 ? OTHERS_FROM : own + 1;

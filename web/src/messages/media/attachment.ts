@@ -56,7 +56,7 @@ export class Attachment {
     const id = this.media.file?.id;
     const info = id ? await this.files.info(id).catch(() => undefined) : undefined;
     // A file that was sent as a document may be described as another kind.
-    const fresh = KINDS.map((kind) => info?.content?.[kind]).find((media) => media !== undefined);
+    const fresh: WireMedia | undefined = KINDS.map((kind) => info?.content?.[kind]).find((media) => media !== undefined);
     if (fresh === undefined) return false;
     const { file, thumbnail, largeThumbnail } = fresh;
     this.media = { ...this.media, file: { ...this.media.file, url: file?.url }, thumbnail, largeThumbnail };

@@ -1,0 +1,21 @@
+// What the parts of the model share.
+
+import type { Events } from "../events.js";
+import type { Host } from "../host.js";
+import type { Archive } from "../store/archive.js";
+import type { Storage } from "../store/storage.js";
+import type { Requester } from "../wire.js";
+
+export interface Context {
+  user: string;
+  host: Host;
+  events: Events;
+  storage: Storage;
+  archive: Archive;
+  request: Requester;
+  /** For what the user does not wait for. */
+  requestInBackground: Requester;
+}
+
+/** For a failure that needs no attention: the next sync or push asks again. */
+export function ignore(): void {}

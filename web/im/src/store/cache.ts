@@ -1,0 +1,100 @@
+// Restores the model from the store, and begins to store it.
+
+import type { ConversationList } from "../state/conversation_list.js";
+import type { History } from "../state/history.js";
+import type { Profiles } from "../state/profiles.js";
+import type { Roster, RosterRow } from "../state/roster.js";
+import type { Scheduled } from "../state/scheduled.js";
+import type { Sync, SyncPosition } from "../sync.js";
+import type { ScheduledMessage } from "../wire.js";
+import { CACHE, type Storage, type Transaction } from "./storage.js";
+
+/** A cache of another format is dropped and fetched again. The outbox has no such number: it must stay readable. */
+const FORMAT = 1;
+const ACCOUNT = `${CACHE}account`;
+
+interface AccountRow {
+  format: number;
+  position: SyncPosition | undefined;
+  roster: RosterRow;
+  scheduled: ScheduledMessage[];
+}
+
+/** The parts of the model that are stored. */
+interface Model {
+  conversations: ConversationList;
+  history: History;
+  profiles: Profiles;
+  roster: Roster;
+  scheduled: Scheduled;
+  sync: Sync;
+}
+
+export class Cache {
+  /** The stored row at the time of `restore`, as JSON. */
+  private restoredFrom: string | undefined;
+
+  constructor(
+    private readonly storage: Storage,
+    private readonly model: Model,
+  ) {}
+
+  /** Fills the model, which must be empty. */
+  async restore(transaction: Transaction): Promise<void> {
+    const { conversations, profiles, roster, scheduled, sync } = this.model;
+    const stored = await this.load(transaction);
+    if (stored === undefined) return;
+
+    for (const [id, row] of stored.conversations) conversations.restore(id, row);
+    for (const [, profile] of stored.profiles) profiles.restore(profile);
+    roster.restore(stored.account.roster);
+    scheduled.messages = stored.account.scheduled;
+    sync.position = stored.account.position;
+    this.restoredFrom = JSON.stringify(stored.account);
+  }
+
+  /** Makes this client the one that writes the cache. */
+  async takeOver(): Promise<void> {
+    const { conversations, history, profiles, sync } = this.model;
+
+    await this.storage.run(async (transaction) => {
+      const account = await transaction.get<AccountRow>(ACCOUNT).catch(() => undefined);
+      const isUnchanged = account !== undefined && JSON.stringify(account) === this.restoredFrom;
+      const isAsRestored = isUnchanged && !sync.hasBegun;
+      const stored = isAsRestored ? undefined : await this.load(transaction);
+      if (!isAsRestored && stored === undefined) await transaction.removeAll(CACHE);
+      if (!this.storage.isUsable) return;
+
+      this.storage.writesCache = true;
+      if (isAsRestored) return;
+
+      // The stored history has the changes up to the stored position only, so those after it are synced once more.
+      // A model that has never synced may be older than the store, and begins anew.
+      sync.rewind(sync.finished || isUnchanged ? stored?.account.position : undefined);
+      conversations.table.rewrite(conversations.all.keys());
+      profiles.table.rewrite(profiles.users());
+      this.touch();
+    });
+    await history.checkArchive();
+  }
+
+  /** The sync position, the contacts or the scheduled messages have changed. */
+  touch(): void {
+    const { roster, scheduled, sync } = this.model;
+    this.storage.touch(ACCOUNT, (): AccountRow => ({ format: FORMAT, position: sync.position, roster: roster.row(), scheduled: scheduled.messages }));
+  }
+
+  private async load(transaction: Transaction) {
+    try {
+      const account = await transaction.get<AccountRow>(ACCOUNT);
+      if (account?.format !== FORMAT) return undefined;
+
+      const conversations = await this.model.conversations.table.load(transaction);
+      return { account, conversations, profiles: await this.model.profiles.table.load(transaction) };
+    } catch (error) {
+      // A damaged cache is fetched again.
+      if (error instanceof SyntaxError) return undefined;
+      throw error;
+    }
+  }
+}
