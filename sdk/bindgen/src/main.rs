@@ -1,3 +1,29 @@
 //! Writes the Kotlin, Swift and Python sources for the chat library.
+//!
+//! The generator must have the version of the library's UniFFI, so it is built here.
 
-fn main() {}
+mod python_types;
+
+use std::{env, fs, path::Path};
+
+use anyhow::{Result, bail};
+use uniffi_bindgen::bindings::{GenerateOptions, TargetLanguage, generate};
+
+fn main() -> Result<()> {
+    let args: Vec<String> = env::args().skip(1).collect();
+    let [library, config, out] = args.as_slice() else {
+        bail!("usage: sdk-bindgen LIBRARY UNIFFI_TOML OUT_FOLDER");
+    };
+
+    generate(GenerateOptions {
+        languages: vec![TargetLanguage::Kotlin, TargetLanguage::Python, TargetLanguage::Swift],
+        source: library.into(),
+        config_override: Some(config.into()),
+        out_dir: out.into(),
+        ..GenerateOptions::default()
+    })?;
+
+    let python = Path::new(out).join("_native.py");
+    let source = fs::read_to_string(&python)?;
+    Ok(fs::write(python, python_types::annotate(&source))?)
+}

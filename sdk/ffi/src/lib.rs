@@ -1,1 +1,34 @@
-//! The chat client as a library for Kotlin, Swift and Python.
+//! The chat client as a library for Kotlin, Swift and Python, by UniFFI. It only passes calls on to
+//! `sdk-client`. `sdk-bindgen` writes each language's sources, and its doc comments are these.
+//!
+//! Codemap: `client` opens, closes and watches; `messages` and `people` have the other methods;
+//! `views`; `login` the application's callbacks; `model` the records and enums.
+
+mod client;
+mod login;
+mod messages;
+mod model;
+mod people;
+mod views;
+
+use sdk_client::{Error as ChatError, Notification, ids};
+
+uniffi::setup_scaffolding!();
+
+/// The id of the conversation of two users, whether or not it has begun.
+#[uniffi::export]
+fn private_conversation(user: &str, peer: &str) -> String {
+    ids::private_conversation(user, peer)
+}
+
+/// The id of a group's conversation.
+#[uniffi::export]
+fn group_conversation(group: &str) -> String {
+    ids::group_conversation(group)
+}
+
+/// Reads the payload of a push notification. It needs no client and no store.
+#[uniffi::export]
+fn decode_push(payload: &str) -> Result<Notification, ChatError> {
+    Ok(sdk_client::decode_push(payload)?)
+}
