@@ -7,6 +7,7 @@ use clap::{Parser, ValueEnum};
 
 use crate::{
     needs::{self, For},
+    package,
     run::{cargo, command, npm, output, run, say},
     up,
 };
@@ -27,6 +28,9 @@ pub(crate) enum What {
     /// A node with a long history: its start, the cost of a message, and a backup and a new node
     /// under writes. Takes `--messages N`, `--only cost,backup,join` and `--keep FOLDER`.
     History,
+    /// Searches in two million messages, and what the index adds to a send. Takes `--messages N`,
+    /// `--sends N` and `--only search,send`.
+    Search,
     /// Video and audio quality of calls over bad links, in virtual time.
     Media,
     /// The same of real browsers over such links.
@@ -45,6 +49,9 @@ pub(crate) enum What {
     /// A large room over three nodes: the cost of a join, and chat meanwhile. Takes
     /// `--sizes 50,500,5000` and `--rate N` joins a second.
     Room,
+    /// The chat clients with 5,000 conversations: the first screen, and a send during the first
+    /// sync. Takes `--clients rust,node`, `--conversations N` and `--rounds N`.
+    Clients,
 }
 
 /// A part of what is measured of live streams.
@@ -90,9 +97,11 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
         What::Links => links(args),
         What::Im => by_loadgen("bench-im", args),
         What::History => by_browser("bench:history", args),
+        What::Search => by_browser("bench:search", args),
         What::Live => live(args),
         What::Relay => relay(args),
         What::Room => by_browser("bench:room", args),
+        What::Clients => clients(args),
         What::Edges => by_browser("bench:edges", args),
         What::Nodes => by_browser("bench:nodes", args),
     }
@@ -136,6 +145,21 @@ fn relay(args: &[String]) -> Result<()> {
         bench.env("STOA", production()?);
     }
     run(bench.args(args))
+}
+
+fn clients(args: &[String]) -> Result<()> {
+    needs::packages(For::Test)?;
+    needs::npm_packages("tests")?;
+    let stoa = production()?;
+    let adapter = ["--package", "sdk-client", "--example", "conformance_adapter"];
+    let release = package::build_library(&adapter)?;
+    package::prepare_adapters(&release)?;
+
+    let mut bench = npm("tests", &["run", "--silent", "bench:clients", "--"]);
+    bench.env("CONFORMANCE_RUST", release.join("examples/conformance_adapter"));
+    bench.env("CONFORMANCE_PYTHON", release.join("sdk/python"));
+    bench.env("CONFORMANCE_KOTLIN", release.join("sdk/kotlin"));
+    run(bench.args(args).env("STOA", stoa))
 }
 
 /// Builds every program for production, and returns where the node's is. Always all of them: cargo

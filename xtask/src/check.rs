@@ -13,7 +13,7 @@ use crate::{
     lint,
     needs::{self, For},
     released,
-    run::{cargo, command, doc, fmt, idly, now, npm, run, run_quietly, run_watched, say},
+    run::{cargo, command, doc, fmt, idly, now, npm, run, run_quietly, run_watched, say, target},
     slowest::{self, Durations},
     system::Distribution,
     tidy, up,
@@ -48,8 +48,12 @@ const UPGRADE: &str = "upgrade";
 const DEPLOY: &str = "deploy";
 const MODELS: &str = "models";
 
+const UNIT: &str = "unit";
+/// The step that may run beside [`UNIT`] alone, because the next one needs its files.
+const SDK: &str = "sdk";
+
 /// The steps whose tests often wait, which leaves time for others. They follow each other.
-const WAITING: [&str; 2] = ["unit", "e2e"];
+const WAITING: [&str; 2] = [UNIT, "e2e"];
 
 /// What a step does.
 #[derive(Clone, Copy)]
@@ -69,7 +73,8 @@ const STEPS: &[Step] = &[
     Step { name: "lint", needed: false, work: Work::Own(|_| lint::lint()) },
     Step { name: "web", needed: false, work: Work::Own(web) },
     Step { name: "build", needed: true, work: Work::Own(build) },
-    Step { name: "unit", needed: false, work: Work::Own(unit) },
+    Step { name: SDK, needed: false, work: Work::Beside(|| idly(&adapters())) },
+    Step { name: UNIT, needed: false, work: Work::Own(unit) },
     Step { name: "e2e", needed: false, work: Work::Own(|results| scripts(results, ["test"])) },
     Step { name: "solo", needed: false, work: Work::Own(|results| scripts(results, ["solo"])) },
     Step { name: "released", needed: false, work: Work::Beside(released) },
@@ -110,8 +115,16 @@ pub(crate) fn check(only: &[String], all: bool) -> Result<()> {
     };
     let steps: Vec<&'static Step> = STEPS.iter().filter(chosen).collect();
     let has_waiting = steps.iter().any(|step| WAITING.contains(&step.name));
-    let (mut others, own): (Vec<&'static Step>, Vec<_>) =
-        steps.into_iter().partition(|step| has_waiting && matches!(step.work, Work::Beside(_)));
+    let has_unit = steps.iter().any(|step| step.name == UNIT);
+    let runs_beside = |step: &&Step| match step.work {
+        Work::Beside(_) if step.name == SDK => has_unit,
+        Work::Beside(_) => has_waiting,
+        Work::Own(_) => false,
+    };
+    let (others, own): (Vec<&'static Step>, Vec<_>) = steps.into_iter().partition(runs_beside);
+    let (mut sdk, mut others): (Vec<_>, Vec<_>) =
+        others.into_iter().partition(|step| step.name == SDK);
+
     let (mut finished, mut beside) = (Vec::new(), None);
     for step in own {
         if WAITING.contains(&step.name) {
@@ -119,7 +132,11 @@ pub(crate) fn check(only: &[String], all: bool) -> Result<()> {
         } else {
             finished.extend(wait_for(beside.take())?);
         }
+
+        let beside_unit = (step.name == UNIT).then(|| start_beside(std::mem::take(&mut sdk)));
         let last = here(step);
+        finished.extend(wait_for(beside_unit)?);
+
         let ends = step.needed && last.done.is_err();
         finished.push(last);
         if ends {
@@ -246,6 +263,7 @@ fn install(_: &mut Results) -> Result<()> {
     needs::python_packages()?;
     // LiveKit's agents pin another version of its Python SDK than the tests do.
     needs::python_environment("examples/voice-agent")?;
+    needs::python_environment("sdk/python")?;
     conda::test_packages()
 }
 
@@ -266,6 +284,7 @@ fn build(results: &mut Results) -> Result<()> {
     run(&mut cargo(&[
         "build",
         "--workspace",
+        "--lib",
         "--bins",
         "--tests",
         "--examples",
@@ -274,6 +293,12 @@ fn build(results: &mut Results) -> Result<()> {
     ]))?;
     results.durations = slowest::dearest_crates(&page)?;
     Ok(())
+}
+
+/// Packs the chat SDKs with the library that [`build`] made.
+fn adapters() -> Command {
+    let debug = target().join("debug");
+    command(&debug.join("xtask").to_string_lossy(), &["adapters", &debug.to_string_lossy()])
 }
 
 fn unit(results: &mut Results) -> Result<()> {

@@ -10,7 +10,7 @@
 //! - [`tidy`]: the rules of the workspace as tests
 //! - [`lint`]: the linters of TypeScript, JavaScript and Python
 //! - [`release`]: the programs as they are given out
-//! - [`package`]: Debian packages, archives and images of them
+//! - [`package`]: Debian packages, archives and images of them, and the chat SDKs
 //! - [`released`]: programs of earlier releases
 //! - [`reference`](mod@reference): the generated pages of errors, metrics and keys
 //! - [`mod@bench`]: benchmarks, with machine and commit beside the figures
@@ -36,7 +36,7 @@ mod system;
 mod tidy;
 mod up;
 
-use std::process::ExitCode;
+use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Parser, Subcommand};
 
@@ -60,8 +60,13 @@ enum Task {
     },
     /// Builds web/ into gateway/pages, which is committed and embedded in the program.
     Pages,
-    /// Makes Debian packages, an archive, images, the chart and their checksums.
+    /// Makes Debian packages, an archive, images, the chart, the chat SDKs and their checksums.
     Package(package::Options),
+    /// Packs the chat SDKs for the tests and compiles their conformance adapters; `test` runs this.
+    Adapters {
+        /// The folder with libstoa_chat.so and sdk-bindgen. The files go to its folder `sdk`.
+        library: PathBuf,
+    },
     /// Makes the programs as they are given out, in target/dist: compiled, watched at work, and
     /// compiled again for that work.
     Release,
@@ -128,6 +133,7 @@ fn main() -> ExitCode {
         Task::Mixer { release } => up::mixer(release),
         Task::Pages => pages(),
         Task::Package(options) => package::package(&options),
+        Task::Adapters { library } => package::prepare_adapters(&library),
         Task::Release => release::release(),
         Task::Released { commit } => released::program(&commit).map(drop),
         Task::Test { only, all } => check::check(&only, all),

@@ -32,6 +32,8 @@ pub(crate) enum For {
     Deploy,
     /// Making the programs for production; the tests need the same.
     Release,
+    /// Making the chat SDKs; the tests need the same.
+    Sdk,
     /// Running every test.
     Test,
     /// Building the speech engine.
@@ -67,8 +69,10 @@ const PACKAGES: &[Package] = &[
     Package("chromium", For::Test, "the first of two browsers in every room test"),
     Package("chromium-headless-shell", For::Test, "the same without windows, for most tests"),
     Package("firefox-esr", For::Test, "the second, driven over WebDriver BiDi"),
-    Package("python3", For::Test, "the Python client SDK, and the GStreamer sender"),
-    Package("python3-venv", For::Test, "keeps the Python packages inside the clone"),
+    Package("python3", For::Sdk, "packs the wheel; runs Python clients and the GStreamer sender"),
+    Package("python3-venv", For::Sdk, "keeps the Python packages inside the clone"),
+    Package("default-jdk-headless", For::Sdk, "packs and runs the jar"),
+    Package("maven", For::Sdk, "fetches the Kotlin compiler and runs it"),
     Package("python3-gi", For::Test, "lets Python drive GStreamer"),
     Package("python3-gst-1.0", For::Test, "the same"),
     Package("gir1.2-gst-plugins-bad-1.0", For::Test, "describes webrtcbin to Python"),
@@ -157,6 +161,7 @@ pub(crate) fn packages(purpose: For) -> Result<()> {
         For::Release => matches!(purpose, For::Release | For::Test),
         For::Mixer => matches!(purpose, For::Mixer | For::Release | For::Test | For::Fuzz),
         For::Deb => matches!(purpose, For::Deb | For::Test),
+        For::Sdk => matches!(purpose, For::Sdk | For::Test),
         For::Image => matches!(purpose, For::Image | For::Deploy),
         For::Test | For::Fuzz | For::Speech | For::Deploy => of == purpose,
     };
@@ -196,12 +201,19 @@ pub(crate) fn packages(purpose: For) -> Result<()> {
     Ok(())
 }
 
-/// Whether a package is there. A C compiler of any origin will do; without dpkg, a command of the
-/// package's name.
+/// Whether a package is there. A C compiler, a JDK and Maven of any origin will do; without dpkg, a
+/// command of the package's name.
 fn is_installed(package: &str) -> bool {
-    if matches!(package, "gcc" | "libc6-dev") && exists("cc") {
+    let substitute = match package {
+        "gcc" | "libc6-dev" => Some("cc"),
+        "default-jdk-headless" => Some("jar"),
+        "maven" => Some("mvn"),
+        _ => None,
+    };
+    if substitute.is_some_and(exists) {
         return true;
     }
+
     let query = ["-W", "-f=${db:Status-Status}", package];
     match output(&mut command("dpkg-query", &query)) {
         Ok(status) => status == "installed",

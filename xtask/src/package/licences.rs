@@ -47,9 +47,21 @@ pub(super) fn notice(program: &str) -> Result<String> {
     if is_mixer {
         parts.push(read(&at("live/mixer/font/LICENCE"))?);
     }
+    with_crates(parts, if is_mixer { "live-mixer" } else { program })
+}
+
+/// The text for the chat SDKs' native library.
+pub(super) fn library_notice() -> Result<String> {
+    let heading = "The chat SDK of Stoa is under the Apache License, Version 2.0.\n\
+                   The licences of the crates in its library follow, its own among them.\n";
+    with_crates(vec![heading.to_owned()], "sdk-ffi")
+}
+
+/// Joins `parts` and the licences of the crates in a package.
+fn with_crates(mut parts: Vec<String>, package: &str) -> Result<String> {
     // Many crates have the same text.
     let mut users: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for one in crates(if is_mixer { "live-mixer" } else { program })? {
+    for one in crates(package)? {
         let folder = one.licence_folder();
         let line = format!("{} {} ({})\n", one.name, one.version, one.license.unwrap_or_default());
         for text in texts(&folder)? {
