@@ -136,6 +136,63 @@ scenario("a conversation opens at its unread line, and a message gets any reacti
   await until("the message to go", async () => !(await phone.text(".said-log")).includes("Buy my book."));
 });
 
+scenario("the page opens without its node, sends what was written then, and logging out erases the store", shared, async ({ later }) => {
+  const { teacher, pupil, chat } = await accounts();
+  await say(pupil, chat, "Is there homework?");
+  const desk = await visit(teacher, later);
+  await desk.openChat(pupil);
+  await desk.hears("Is there homework?");
+  await until("the page's files to be kept", () => desk.page.evaluate(async () => Boolean(await caches.match("/", { ignoreVary: true }))));
+
+  await shared.node.end("SIGKILL");
+  try {
+    await desk.page.setCacheEnabled(false);
+    await desk.page.reload();
+    await desk.hears("Is there homework?");
+    await desk.say("Page 12");
+    await desk.hears("Page 12");
+    await desk.page.reload();
+    await desk.hears("Page 12");
+  } finally {
+    await shared.node.spawn();
+  }
+
+  await desk.page.reload();
+  await until("the message to be sent", () => desk.page.$("[data-tick=sent]"));
+  const { messages } = await as(pupil, "GET", `/conversations/${chat}/messages`);
+  assert.deepEqual(messages.map(({ content }) => content.text.text).sort(), ["Is there homework?", "Page 12"]);
+
+  const stores = () => desk.page.evaluate(async () => (await indexedDB.databases()).filter(({ name }) => name.startsWith("stoa.im")).length);
+  assert.equal(await stores(), 1);
+  await desk.press("Log out");
+  await desk.reads("Your messages");
+  assert.equal(await stores(), 0);
+  desk.assertSound();
+});
+
+scenario("replies stay in their thread, which has an unread count of its own", shared, async ({ later }) => {
+  const { teacher, pupil, chat } = await accounts();
+  await say(teacher, chat, "Questions on page 12?");
+  await as(pupil, "POST", `/conversations/${chat}/messages`, { content: text("What is a gerund?"), options: { thread: 1 } });
+  const desk = await visit(teacher, later);
+  await desk.reads("↳1", ".talks");
+
+  await desk.openChat(pupil);
+  await desk.hears("1 reply");
+  assert.equal(await desk.times("What is a gerund?"), 0);
+  await inspect(desk, "thread-root");
+
+  await desk.press("1 unread reply", ".replies-bar");
+  await desk.hears("What is a gerund?");
+  await until("the reply to count as read", async () => !(await desk.text(".talks")).includes("↳"));
+  await desk.say("A verb as a noun");
+  await desk.hears("2 replies");
+  await inspect(desk, "thread");
+
+  await desk.press("Back to the conversation");
+  assert.equal(await desk.times("A verb as a noun"), 0);
+});
+
 scenario("a call rings on two devices, is declined, then answered on one, and ends when both have left", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
   const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);

@@ -209,8 +209,9 @@ scenario("the echo bot of the client's README answers", shared, async ({ later }
   const [createAccount] = codeBlocks(CLIENT_README, "sh");
   const [code] = codeBlocks(CLIENT_README, "js");
   await shell(createAccount, node);
-  await shell(`"${ESBUILD}" "${ROOT}/web/im/src/index.ts" --bundle --format=esm --outfile=im.mjs`, node);
-  later(await startProgram(node, "echo.mjs", code.replace("@stoa/im", "./im.mjs")));
+  const entries = `"${ROOT}/web/im/src/index.ts" "${ROOT}/web/im/src/node.ts"`;
+  await shell(`"${ESBUILD}" ${entries} --bundle --format=esm --platform=node --outdir=im --out-extension:.js=.mjs`, node);
+  later(await startProgram(node, "echo.mjs", code.replace("@stoa/im/node", "./im/node.mjs").replace("@stoa/im", "./im/index.mjs")));
 
   await enroll(node, ["hal"]);
   const hal = later(await Chatter.connect(node, "hal"));

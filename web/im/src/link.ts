@@ -416,8 +416,9 @@ function recipientOf(body: Body): string | undefined {
 }
 
 function answerOf(frame: ServerFrame): unknown {
-  for (const [name, value] of Object.entries(frame)) {
-    if (name !== "rid" && name !== "push") return value;
+  for (const value of Object.values(frame)) {
+    // A later server may put more fields beside `rid` and `push`.
+    if (typeof value === "object") return value;
   }
   return {};
 }

@@ -87,6 +87,7 @@ export class History {
   change(conversation: Conversation, pushed: Message): void {
     // Pushes do not say which reactions are the user's. The old ones stand in until the revisions are fetched.
     const old = conversation.log?.messages.find(({ seq }) => seq === pushed.seq);
+    if (old !== undefined && old.revision > 0 && old.revision >= pushed.revision) return;
     const message = { ...pushed, ownReactions: old?.ownReactions.filter((reaction) => reaction in pushed.reactions) ?? [] };
 
     conversation.changed(message);

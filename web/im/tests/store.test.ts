@@ -1,0 +1,173 @@
+// Tests of the stores, and of what the client keeps in one. The conformance scenarios kill it against a real server.
+
+import assert from "node:assert/strict";
+import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Client } from "../src/client";
+import { FolderStore } from "../src/node";
+import { words } from "../src/state/log";
+import { MemoryStore, type Store } from "../src/store/store";
+import { FakeHost } from "./fake";
+
+const CHAT = "c:ada:bob";
+const DAY_MS = 86_400_000;
+
+const text = (said: string) => ({ text: { text: said } });
+const says = (seq: number, more = {}) => ({ seq: String(seq), at: "1000000", sender: "bob", content: text(`secret ${seq}`), ...more });
+/** Lets everything happen that waits only for a store in memory. */
+const idle = (): Promise<void> => new Promise(setImmediate);
+const everything = async (store: Store): Promise<string> => JSON.stringify(await store.list(""));
+
+async function open(store: Store, host = new FakeHost()) {
+  const client = new Client({ host, url: "ws://x", user: "ada", tokens: async () => ({ token: "t", device: "d" }), store });
+  client.start();
+  await client.restored;
+  await idle();
+  await host.pass(0);
+  return { host, client, socket: host.socketNow };
+}
+
+/** A client that has synced an empty account, and was then pushed these messages. */
+async function pushed(store: Store, messages: ReturnType<typeof says>[]) {
+  const opened = await open(store);
+  opened.socket.enter();
+  opened.socket.answer("sync", { synced: { userSeq: "4", heads: "h1" } });
+  await idle();
+
+  for (const message of messages) opened.socket.tell({ message: { conversation: CHAT, message } });
+  await idle();
+  return opened;
+}
+
+async function temporaryFolder(context: TestContext): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), "stoa-store-"));
+  context.after(() => rm(folder, { recursive: true }));
+  return folder;
+}
+
+test("a message is neither shown nor sent before it is stored", async () => {
+  const store = new MemoryStore();
+  const { client, socket } = await pushed(store, []);
+  const commit = store.commit.bind(store);
+  let finish = () => {};
+  store.commit = (changes) => new Promise((done) => {
+    finish = () => done(commit(changes));
+  });
+
+  const queued = client.queue(CHAT, text("hi"));
+  await idle();
+  assert.deepEqual([client.conversation(CHAT).outgoing.length, socket.got("send").length], [0, 0]);
+
+  finish();
+  await queued;
+  assert.deepEqual([client.conversation(CHAT).outgoing.length, socket.got("send").length], [1, 1]);
+});
+
+test("after a failed commit the client goes on, and stores no position beyond what it has lost", async () => {
+  const store = new MemoryStore();
+  const { client, socket, host } = await pushed(store, []);
+  const commit = store.commit.bind(store);
+  store.commit = () => Promise.reject(new Error("the disk is full"));
+  await client.queue(CHAT, text("hi"));
+  assert.equal(client.storeFailure?.message, "the disk is full");
+  assert.equal(socket.got("send").length, 1);
+
+  store.commit = commit;
+  socket.tell({ changed: {} });
+  await host.pass(1_000);
+  socket.answer("sync", { synced: { userSeq: "9", heads: "h2" } });
+  await idle();
+
+  const next = await open(store);
+  next.socket.enter();
+  assert.equal(next.socket.last("sync").sync.heads, "h1");
+});
+
+test("recall, trimming and expiry erase the text of a conversation that is not open", async () => {
+  const store = new MemoryStore();
+  const { socket, host } = await pushed(store, [says(1), says(2), says(3), says(4, { options: { ttlMs: "5000" } })]);
+  const stored = async () => [...new Set((await everything(store)).match(/secret \d/g))].sort();
+  assert.equal((await stored()).length, 4);
+
+  socket.tell({ trimmed: { conversation: CHAT, first: "2" } });
+  socket.tell({ messageChanged: { conversation: CHAT, message: { seq: "2", revision: "1", gone: { how: "GONE_HOW_RECALLED" } } } });
+  await host.pass(5_000);
+  await idle();
+  assert.deepEqual(await stored(), ["secret 3"]);
+});
+
+test("stored history has no hidden gap: what lies between two ranges is pulled", async () => {
+  const store = new MemoryStore();
+  await (await pushed(store, [says(1), says(2), says(5)])).client.close();
+
+  const { client, socket } = await open(store);
+  void client.enter(CHAT);
+  await idle();
+  assert.deepEqual(client.conversation(CHAT).timeline().map(words), ["secret 5"]);
+
+  socket.enter();
+  assert.equal(socket.last("pull").pull.from, "4");
+});
+
+test("a cache that cannot be read is dropped, and the outbox stays", async () => {
+  const store = new MemoryStore();
+  const first = await pushed(store, [says(1)]);
+  await first.client.queue(CHAT, text("unsent"));
+  await first.client.close();
+  await store.commit(new Map([["cache/conversations/0", "{"]]));
+
+  const { client, socket } = await open(store);
+  socket.enter();
+  assert.equal(client.storeFailure, undefined);
+  assert.equal(socket.last("sync").sync.fromNow, true);
+  assert.equal(socket.last("send").send.content.text.text, "unsent");
+  assert.doesNotMatch(await everything(store), /secret/);
+});
+
+test("a message that has waited for a week is sent only when the user asks", async () => {
+  const store = new MemoryStore();
+  const first = await open(store);
+  const { cmid } = await first.client.queue(CHAT, text("old"));
+  await first.client.close();
+
+  const host = new FakeHost();
+  await host.pass(7 * DAY_MS);
+  const { client, socket } = await open(store, host);
+  socket.enter();
+  assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, socket.got("send").length], ["TooOld", 0]);
+
+  void client.resend(CHAT, cmid);
+  assert.equal(socket.last("send").send.cmid, cmid);
+});
+
+test("a folder keeps text and bytes by their keys, for one client at a time", async (context) => {
+  const folder = await temporaryFolder(context);
+  const store = new FolderStore(folder, "..");
+  await store.commit(new Map<string, string | Blob>([["a/c:Zoe|x/1", "upper"], ["a/c:zoe|x/1", "lower"], ["b", new Blob(["bytes"])]]));
+  await store.commit(new Map([["a/c:zoe|x/1", undefined]]));
+  await assert.rejects(new FolderStore(folder, "..").get("b"), /is open in process/);
+  await store.close();
+
+  const again = new FolderStore(folder, "..");
+  assert.deepEqual(await again.list("a/"), [["a/c:Zoe|x/1", "upper"]]);
+  assert.equal(await ((await again.get("b")) as Blob).text(), "bytes");
+  await again.erase();
+  assert.deepEqual(await readdir(folder), []);
+});
+
+test("a folder finishes a commit that a kill has interrupted, or has none of it", async (context) => {
+  for (const [left, expected] of [["staged", [["a", "old"], ["b", "old"]]], ["committed", [["a", "new"]]]] as const) {
+    const folder = await temporaryFolder(context);
+    const store = new FolderStore(folder, "ada");
+    await store.commit(new Map([["a", "old"], ["b", "old"]]));
+    await store.close();
+
+    const [account = ""] = await readdir(folder);
+    await mkdir(join(folder, account, left));
+    await writeFile(join(folder, account, left, "a.text"), "new");
+    await writeFile(join(folder, account, left, "b.removed"), "");
+    assert.deepEqual((await store.list("")).sort(), expected);
+  }
+});
