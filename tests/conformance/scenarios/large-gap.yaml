@@ -13,5 +13,7 @@ steps:
   - phone.hideMessages: {conversation: $chat, seqs: [6, 100, 101, 254]}
   - network.refuseResume
   - network.heal
+  # The back-off may have grown to 30 s meanwhile.
+  - app.networkChanged
 finally:
   - expect: {unread: 250, timelines: {$chat: {length: 251}}}
