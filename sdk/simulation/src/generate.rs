@@ -37,7 +37,7 @@ impl Generator {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let devices = DEVICES.into_iter().take(random.random_range(2..=DEVICES.len())).collect();
         let chats = CHATS.into_iter().cycle().skip(random.random_range(0..CHATS.len()));
-        let chats = chats.take(random.random_range(1..=2)).collect();
+        let chats = chats.take(if random.random_ratio(1, 3) { 2 } else { 1 }).collect();
         // One kind is always there.
         let kinds =
             (random.random::<u64>() & random.random::<u64>()) | (1 << random.random_range(0..32));
@@ -47,13 +47,14 @@ impl Generator {
     /// Gives most seeds some history, open views and slow nodes to begin with.
     fn opening(&mut self) -> Vec<Step> {
         let mut script = Vec::new();
-        for _ in 0..self.random.random_range(0..8) {
+        for _ in 0..self.random.random_range(0..12) {
             let (device, chat) = self.place();
             let choices = [
                 Action::Send(chat),
                 Action::Send(chat),
                 Action::Open(chat),
                 Action::Reply(chat, 0),
+                Action::Reply(chat, 1),
                 Action::OpenThread(chat, 0),
                 Action::ListThreads(chat),
             ];
@@ -61,13 +62,13 @@ impl Generator {
             script.push(Step::Wait(500));
         }
 
-        for _ in 0..self.random.random_range(0..3) {
+        for _ in 0..self.random.random_range(0..5) {
             let node = self.random.random_range(0..NODES);
             let stage = pick(
                 &mut self.random,
                 &[Stage::Apply, Stage::Push, Stage::ReadHistory, Stage::ReadState],
             );
-            script.push(Step::Lag(node, stage, self.random.random_range(0..2_000)));
+            script.push(Step::Lag(node, stage, self.random.random_range(0..5_000)));
         }
         script
     }
@@ -82,7 +83,7 @@ impl Generator {
 
     fn step(&mut self) -> Step {
         let (device, chat) = self.place();
-        if self.random.random_ratio(1, 5) {
+        if self.random.random_ratio(1, 8) {
             return Step::Act(device, Action::Send(chat));
         }
 
@@ -138,6 +139,7 @@ impl Generator {
             Fault::FailCommit,
             Fault::InterruptUpload,
             Fault::Cut(duration),
+            Fault::Move,
             Fault::Move,
             Fault::Move,
             Fault::BlackHole,

@@ -121,3 +121,57 @@ fn a_last_word_goes_before_the_leaving() {
     assert_eq!(report.result, Ok(()));
     assert!(report.trace.iter().any(|line| line.contains(r#""sent":"#)), "{:#?}", report.trace);
 }
+
+/// Bob replies to a message that Ada has hidden, so that she hears of no change of the root.
+#[track_caller]
+fn assert_reply_to_hidden_root_is_listed(before: &[Step], after: &[Step]) {
+    assert_passes(&[
+        &[Act(BOB, Send(OPEN)), Act(ADA, ListThreads(OPEN))],
+        &[Act(ADA, Hide(OPEN, 0))],
+        &[before, &[Act(BOB, Reply(OPEN, 0)), Wait(100)], after].concat(),
+    ]);
+}
+
+#[test]
+fn a_thread_that_began_between_two_sessions_is_listed() {
+    assert_reply_to_hidden_root_is_listed(&[Fail(ADA, Move), Fail(ADA, Cut(1_000))], &[]);
+}
+
+#[test]
+fn a_thread_whose_push_a_snapshot_overtook_is_listed() {
+    assert_reply_to_hidden_root_is_listed(&[Lag(0, Push, 3_000)], &[Fail(ADA, Cut(0))]);
+}
+
+#[test]
+fn a_thread_whose_push_became_a_hint_is_listed() {
+    assert_reply_to_hidden_root_is_listed(&[Fail(ADA, Stall(1_000))], &[Burst(OPEN, 270)]);
+}
+
+#[test]
+fn a_recall_that_a_lagging_node_lacked_is_fetched_from_the_next() {
+    assert_passes(&[
+        &[Fail(BOB, Move), Act(ADA, Open(OPEN))],
+        &[Lag(0, ReadHistory, 9_000), Fail(ADA, Kill(500)), Act(BOB, Send(OPEN))],
+        &[Lag(1, Apply, 20_000), Act(BOB, Recall(OPEN, 0))],
+        &[Burst(TEAM, 1), Wait(100), Fail(ADA, Cut(0))],
+        &[Fail(ADA, Move)],
+        &[Fail(ADA, Move)],
+    ]);
+}
+
+#[test]
+fn a_lagging_node_does_not_take_a_read_receipt_back() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Fail(BOB, Move)],
+        &[Lag(1, Apply, 5_000), Act(ADA, Send(PRIVATE))],
+        &[
+            Lag(1, Apply, 9_000),
+            Act(BOB, Read(PRIVATE, 0)),
+            Wait(500),
+            Burst(TEAM, 1),
+            Fail(ADA, Cut(0)),
+        ],
+        &[Fail(ADA, Move)],
+        &[Fail(ADA, Move)],
+    ]);
+}

@@ -7,7 +7,7 @@ use sdk_simulation::{RunOptions, generate, run, shrink};
 use crate::failure_of;
 
 /// A sweep stops after this many failures, since shrinking takes long.
-const FAILURES_MAX: usize = 14;
+const FAILURES_MAX: usize = 3;
 
 fn seeds(default: Range<u64>) -> Range<u64> {
     let Ok(text) = std::env::var("SEEDS") else { return default };
@@ -26,11 +26,10 @@ fn how_to_repeat(seed: u64, test: &str) -> String {
 #[test]
 fn clients_converge_after_faults() {
     let failures = seeds(0..20).filter_map(|seed| {
-        let script = generate(seed, 20);
+        let script = generate(seed, 30);
         let violation = run(&script, RunOptions::default()).result.err()?;
 
         let script = shrink(script, violation.rule);
-        println!("seed {seed} fails");
         let failure = failure_of(&script, None).unwrap_or(violation);
         Some(format!("{}\n{script:?}\n{failure}", how_to_repeat(seed, "converge")))
     });
