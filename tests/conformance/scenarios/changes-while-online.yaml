@@ -16,14 +16,14 @@ steps:
   - app.edit: {conversation: $chat, seq: 3, text: a better answer}
   - app.recall: {conversation: $chat, seq: 4}
   - app.react: {conversation: $chat, seq: 1, reaction: 🎉}
-  - app.react: {conversation: $group, seq: 2, reaction: 👍}
+  - app.react: {conversation: $group, seq: 3, reaction: 👍}
   - expect: {timelines: {$chat: [{ownReactions: [🎉]}, a better answer, {kind: recalled}], $group: [{}, {ownReactions: [👍]}, {}]}}
   # The pushes of these do not say which reactions are the user's.
   - bob.react: {conversation: $chat, seq: 1, reaction: 🎉}
-  - bob.react: {conversation: $group, seq: 2, reaction: 👍}
-  - app.react: {conversation: $group, seq: 2, reaction: 👍, remove: true}
-  - cleo.withdraw: {conversation: $group, seq: 3}
-  - cleo.edit: {conversation: $group, seq: 2, content: {text: {text: edited}}}
+  - bob.react: {conversation: $group, seq: 3, reaction: 👍}
+  - app.react: {conversation: $group, seq: 3, reaction: 👍, remove: true}
+  - cleo.withdraw: {conversation: $group, seq: 4}
+  - cleo.edit: {conversation: $group, seq: 3, content: {text: {text: edited}}}
   - expect: {timelines: {$group: [{}, {text: edited, reactions: {👍: 1}, ownReactions: []}, {kind: recalled}]}}
 finally:
   - expect:
