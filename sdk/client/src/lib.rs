@@ -10,9 +10,9 @@
 //! - Tokens and links go only to the configured server.
 //! - A rotated refresh token is stored before the access token that came with it is used.
 //!
-//! Codemap: `client` the public methods; `view` observable values; `driver` the thread, and what it
-//! does for the core; `socket`; `server` HTTP; `login` and `tokens`; `files` uploads and downloads;
-//! `folder` the layout on disk; `options`; `clock`.
+//! Codemap: `client` the public methods; `view` observable values; `driver` the thread; `session`
+//! what it does for the core; `socket`; `server` HTTP; `login` and `tokens`; `files` uploads and
+//! downloads; `folder` the layout on disk; `options`; `clock`.
 
 mod client;
 mod clock;
@@ -23,6 +23,7 @@ mod folder;
 mod login;
 mod options;
 mod server;
+mod session;
 mod socket;
 mod tokens;
 mod view;

@@ -97,7 +97,7 @@ impl Client {
     /// closes the client.
     ///
     /// # Errors
-    /// [`Error::Unreachable`] if the server has not heard of it. The account is erased all the same.
+    /// [`Error::Unreachable`] if the server has not heard of it. All else is done anyway.
     pub async fn log_out(&self) -> Result<(), Error> {
         let ended = self.spawn(|handle| async move {
             let ended = handle.tokens.end_login(&handle.config.device).await;

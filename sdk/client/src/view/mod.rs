@@ -9,16 +9,13 @@ use std::sync::{
 };
 
 use sdk_core::model::Event;
-use tokio::sync::{Mutex, Notify, broadcast, mpsc, watch};
+use tokio::sync::{Mutex, Notify, broadcast, mpsc, oneshot, watch};
 
 pub(crate) use self::{
     queries::{ConversationsQuery, Lookup, StatusQuery, ThreadsQuery, TimelineQuery},
     registry::{Query, Views},
 };
-use crate::{
-    Error,
-    driver::{self, Job},
-};
+use crate::Error;
 
 /// A value that stays current for as long as the view is open. The client fetches what it lacks.
 ///
@@ -31,7 +28,14 @@ pub struct View<T> {
     cursor: Mutex<watch::Receiver<T>>,
     is_closed: Arc<AtomicBool>,
     on_close: Arc<Notify>,
-    jobs: mpsc::WeakSender<Job>,
+    page_requests: mpsc::Sender<PageRequest>,
+}
+
+/// A call of [`View::load_more`].
+pub(crate) struct PageRequest {
+    pub(crate) view: u64,
+    pub(crate) count: usize,
+    pub(crate) reply: oneshot::Sender<Result<(), Error>>,
 }
 
 impl<T: Clone> View<T> {
@@ -57,9 +61,10 @@ impl<T> View<T> {
     /// # Errors
     /// [`Error::Invalid`] for a view that has no pages, and [`Error::Full`].
     pub async fn load_more(&self, count: u32) -> Result<(), Error> {
-        let id = self.id;
-        let jobs = self.jobs.upgrade().ok_or(Error::Closed)?;
-        driver::call(&jobs, move |driver| driver.extend_view(id, count as usize)).await
+        let (reply, result) = oneshot::channel();
+        let request = PageRequest { view: self.id, count: count as usize, reply };
+        self.page_requests.send(request).await.map_err(|_| Error::Closed)?;
+        result.await.map_err(|_| Error::Closed)?
     }
 
     /// Stops observing, for languages that cannot drop a value.

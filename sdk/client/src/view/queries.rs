@@ -7,7 +7,7 @@ use sdk_core::{
 use sdk_store::StoreError;
 
 use super::Query;
-use crate::{Error, clock, driver::Session};
+use crate::{Error, clock, session::Session};
 
 /// The most rows of a list, which is read as a whole after each change. An account has no more
 /// conversations than this.

@@ -12,10 +12,8 @@ use sdk_core::{Interests, Topic, model::Status};
 use sdk_store::StoreError;
 use tokio::sync::{Mutex, Notify, mpsc, watch};
 
-use crate::{
-    Error, View,
-    driver::{Job, Session},
-};
+use super::PageRequest;
+use crate::{Error, View, session::Session};
 
 const VIEWS_MAX: usize = 1_024;
 
@@ -41,20 +39,23 @@ pub(crate) trait Query: Send + 'static {
 }
 
 /// The open views.
-#[derive(Default)]
 pub(crate) struct Views {
     open: BTreeMap<u64, Box<dyn AnyView>>,
     last_id: u64,
     /// A view that is dropped cannot wait for a place in the queue of jobs.
     pub(crate) on_close: Arc<Notify>,
+    page_requests: mpsc::Sender<PageRequest>,
 }
 
 impl Views {
+    pub(crate) fn new(page_requests: mpsc::Sender<PageRequest>) -> Self {
+        Self { open: BTreeMap::new(), last_id: 0, on_close: Arc::default(), page_requests }
+    }
+
     pub(crate) fn add<Q: Query>(
         &mut self,
         query: Q,
         value: Q::Value,
-        jobs: mpsc::WeakSender<Job>,
     ) -> Result<View<Q::Value>, Error> {
         self.remove_closed();
         if self.open.len() >= VIEWS_MAX {
@@ -70,7 +71,7 @@ impl Views {
             latest,
             is_closed: Arc::default(),
             on_close: Arc::clone(&self.on_close),
-            jobs,
+            page_requests: self.page_requests.clone(),
         };
 
         let is_closed = Arc::clone(&view.is_closed);

@@ -1,7 +1,5 @@
 //! The client's thread. It runs the application's jobs and the session, one step at a time.
 
-mod session;
-
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use sdk_core::{
@@ -15,15 +13,14 @@ use tokio::{
     sync::{broadcast, mpsc, oneshot},
 };
 
-use self::session::LoadedStore;
-pub(crate) use self::session::Session;
 use crate::{
     Error, Login, Options, View, clock,
     files::Downloads,
     folder::{self, AccountFolder},
     server::Server,
+    session::{self, LoadedStore, Session},
     tokens::Tokens,
-    view::{Query, Views},
+    view::{PageRequest, Query, Views},
 };
 
 /// Further callers wait.
@@ -53,7 +50,7 @@ pub(crate) struct Driver {
     folder: AccountFolder,
     tokens: Arc<Tokens>,
     events: broadcast::Sender<Event>,
-    jobs: mpsc::WeakSender<Job>,
+    page_requests: mpsc::Receiver<PageRequest>,
     state: State,
     views: Views,
     own_presence: Option<pb::PresenceSet>,
@@ -130,12 +127,12 @@ impl Driver {
             None => self.read(|session| query.read(session))?,
         };
 
-        let view = self.views.add(query, value, self.jobs.clone())?;
+        let view = self.views.add(query, value)?;
         self.update_interests();
         Ok(view)
     }
 
-    pub(crate) fn extend_view(&mut self, id: u64, count: usize) -> Result<(), Error> {
+    fn extend_view(&mut self, id: u64, count: usize) -> Result<(), Error> {
         let session = self.state.session()?;
         self.views.extend(id, count)?.refresh(session).map_err(|error| self.fail(error))?;
         self.update_interests();
@@ -203,14 +200,15 @@ impl Driver {
         };
 
         let (events, listener) = broadcast::channel(EVENTS_MAX);
+        let (pages, page_requests) = mpsc::channel(JOBS_MAX);
         let mut driver = Self {
             config: config.clone(),
             folder: folder.clone(),
             tokens: Arc::clone(&tokens),
             events,
-            jobs: jobs.downgrade(),
+            page_requests,
             state: State::Suspended,
-            views: Views::default(),
+            views: Views::new(pages),
             own_presence: None,
         };
         driver.start_session(loaded);
@@ -234,6 +232,9 @@ impl Driver {
                     Some(job) => job(&mut self),
                     None => self.close(),
                 },
+                Some(PageRequest { view, count, reply }) = self.page_requests.recv() => {
+                    drop(reply.send(self.extend_view(view, count)));
+                }
                 () = on_close.notified() => {
                     self.views.remove_closed();
                     self.update_interests();
@@ -244,7 +245,8 @@ impl Driver {
             }
         }
 
-        drop((jobs, self.views, self.events));
+        // Callers and listeners hear of the end before the wait.
+        drop((jobs, self.page_requests, self.views, self.events));
         self.tokens.settle().await;
     }
 
