@@ -20,6 +20,7 @@ pub(crate) const ORDER: &[&str] = &[
     "gateway",
     "node",
     "sdk",
+    "examples",
     "loadgen",
     "chaos",
     "fuzz",
@@ -102,7 +103,8 @@ pub(crate) fn misplaced(graph: &Graph) -> Vec<String> {
             broken.push(format!("{path} is a crate inside the crate {outer}"));
         }
 
-        let name = path.replace('/', "-");
+        // An example has the name that its guide uses.
+        let name = path.trim_start_matches("examples/").replace('/', "-");
         if path != NODE && graph.name(id) != name {
             broken.push(format!("the package in {path} must be named {name}"));
         }
