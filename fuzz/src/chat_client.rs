@@ -15,8 +15,8 @@ const CONVERSATION: &str = "c:ada:bob";
 const OUTPUTS_MAX: usize = 10_000;
 const BETWEEN_FRAMES: Duration = Duration::from_millis(100);
 
-/// Frames with their lengths, for a client that shows a conversation and has sent to it. A frame with
-/// any `rid` answers a request of its kind, or else the oldest.
+/// Frames with their lengths, for a client that shows a conversation and has sent to it. A frame
+/// with any `rid` answers a request of its kind, or else the oldest.
 pub fn frames(mut data: &[u8]) {
     let mut now = Now::default();
     let mut core = client(now);

@@ -62,7 +62,9 @@ export async function converge(run, { wholeHistory = false } = {}) {
   });
 }
 
-/** All messages of a conversation, as the back end sees them: also those that the user has hidden or can no longer see. */
+/**
+ * All messages of a conversation, as the back end sees them: also those that the user has hidden or can no longer see.
+ */
 async function storedMessages(node, conversation) {
   const messages = [];
   for (let from = 1; from; ) {

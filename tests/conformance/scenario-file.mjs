@@ -12,7 +12,8 @@ const FOLDER = fileURLToPath(new URL("scenarios", import.meta.url));
 
 /**
  * @typedef {{name: string, fields: object, times: number, as?: string, fails?: boolean}} Step
- * @typedef {{name: string, title: string, quick: boolean, nodes: number, passwords: boolean, steps: Step[], finalSteps: Step[]}} Scenario
+ * @typedef {{name: string, title: string, quick: boolean, nodes: number, passwords: boolean, steps: Step[], finalSteps:
+ * Step[]}} Scenario
  */
 
 /** @returns {Step} */

@@ -191,7 +191,8 @@ impl ChatCore {
                 self.history.on_connected(self.conversations.iter());
                 self.people.on_connected(resumed);
                 if !resumed {
-                    // Pushes were missed, and revisions do not name a thread whose root is out of sight.
+                    // Pushes were missed, and revisions do not name a thread whose root is out of
+                    // sight.
                     self.threads.clear();
                 }
             }

@@ -147,7 +147,8 @@ impl Dispatcher {
         self.in_flight.values().map(|(_, purpose)| purpose)
     }
 
-    /// Drops the responses that are in flight in some lanes. What is still lacking is asked for again.
+    /// Drops the responses that are in flight in some lanes. What is still lacking is asked for
+    /// again.
     pub(crate) fn ignore_responses(&mut self, is_outdated: impl Fn(&Lane) -> bool) {
         let outdated = self.in_flight.values_mut().filter(|(lane, _)| is_outdated(lane));
         outdated.for_each(|(_, purpose)| *purpose = Purpose::None);

@@ -224,7 +224,8 @@ impl ChatCore {
         self.requeue_lost(id);
     }
 
-    /// The stored history is gone, and with it the marks that keep hidden messages out of late pages.
+    /// The stored history is gone, and with it the marks that keep hidden messages out of late
+    /// pages.
     pub(crate) fn forget_history_work(&mut self, id: &str) {
         self.history.revisions_due.remove(id);
         self.threads.forget(id);

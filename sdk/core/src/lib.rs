@@ -1,15 +1,15 @@
 //! A chat client without I/O. It keeps one account's store equal to the server: it connects, syncs,
 //! fills gaps in the history and sends the outbox in order.
 //!
-//! It opens no socket or file, reads no clock and draws no random numbers. `sdk-store` keeps what it
-//! writes, and `sdk-client` drives it. Screens never read it: they read the store.
+//! It opens no socket or file, reads no clock and draws no random numbers. `sdk-store` keeps what
+//! it writes, and `sdk-client` drives it. Screens never read it: they read the store.
 //!
 //! # The loop
 //! 1. Make a [`ChatCore`] of what the store holds.
 //! 2. Call any number of its `handle_*` methods and actions.
-//! 3. Call [`ChatCore::poll_output`] until it returns `None`, and carry each [`Output`] out **before
-//!    polling the next**. After [`Output::Changed`], read the affected views again and pass what
-//!    they show to [`ChatCore::set_interests`].
+//! 3. Call [`ChatCore::poll_output`] until it returns `None`, and carry each [`Output`] out
+//!    **before polling the next**. After [`Output::Changed`], read the affected views again and
+//!    pass what they show to [`ChatCore::set_interests`].
 //! 4. Wait for input, or until [`ChatCore::poll_timeout`].
 //!
 //! A core may be dropped at any moment, and a new one made of the store. That is all there is to a
@@ -19,8 +19,8 @@
 //! - Every write is committed before any output that follows from it: a message before its frame, a
 //!   push before its acknowledgement, a page together with its cursor.
 //! - A conversation has one send in flight, and an upload holds its place.
-//! - Within a covered range, the store has every message that the user can see. Every stored message
-//!   has all changes up to its conversation's `cached_revision`.
+//! - Within a covered range, the store has every message that the user can see. Every stored
+//!   message has all changes up to its conversation's `cached_revision`.
 //! - One request for the state of conversations is in flight at a time, and what happened meanwhile
 //!   is applied again on top of its response.
 //!

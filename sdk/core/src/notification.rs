@@ -70,8 +70,8 @@ pub struct NotificationCall {
     pub data: String,
 }
 
-/// Reads a push from its JSON: the payload of APNs, Web Push or UnifiedPush, or the `data` of FCM or
-/// of the webhook.
+/// Reads a push from its JSON: the payload of APNs, Web Push or UnifiedPush, or the `data` of FCM
+/// or of the webhook.
 ///
 /// # Errors
 /// [`Error::Invalid`] if it is no JSON, or no push of Stoa.

@@ -21,8 +21,8 @@ use crate::{
 pub const OUTBOX_MAX: usize = 1_000;
 const UPLOADS_MAX: usize = 2;
 const UPLOAD_RETRY_AFTER: Duration = Duration::from_secs(2);
-/// The server remembers a `cmid` for a week. An older message might be stored twice, so it waits for
-/// the user; a day is left for clocks that differ.
+/// The server remembers a `cmid` for a week. An older message might be stored twice, so it waits
+/// for the user; a day is left for clocks that differ.
 const AGE_MAX_MS: u64 = 6 * 24 * 60 * 60 * 1_000;
 /// A message that is stored is usually pushed at once. After this long it is fetched.
 const ECHO_TIMEOUT: Duration = Duration::from_millis(500);
@@ -124,7 +124,8 @@ impl ChatCore {
         Ok(())
     }
 
-    /// Sends a failed message again, behind those that wait. This also confirms one that is too old.
+    /// Sends a failed message again, behind those that wait. This also confirms one that is too
+    /// old.
     ///
     /// # Errors
     /// [`Error::Invalid`] if the outbox has no such message that has failed.

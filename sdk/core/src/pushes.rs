@@ -84,7 +84,8 @@ impl ChatCore {
         }
 
         self.update(id, Update::Message(Box::new(message.clone())));
-        // Without a snapshot, the push may be older than the sync, which has then passed its hiding.
+        // Without a snapshot, the push may be older than the sync, which has then passed its
+        // hiding.
         if !is_local {
             self.store_messages(id, vec![message.clone()], revision);
             self.cover(id, seq, seq);

@@ -1,4 +1,5 @@
-//! What the core asks a store to keep. Records are protobuf, so that a later version can add fields.
+//! What the core asks a store to keep. Records are protobuf, so that a later version can add
+//! fields.
 //!
 //! A store has two parts. The *cache* can be fetched again, and may be dropped as a whole at any
 //! time while no core runs. The *outbox* ([`OutgoingRecord`], [`UnsyncedRecord`]) exists nowhere

@@ -32,8 +32,8 @@ pub(crate) struct AppRequest {
 }
 
 impl ChatCore {
-    /// Sends any request of the schema. [`Output::Response`] has its result. The views follow by the
-    /// server's pushes, so they may show the effect a little later.
+    /// Sends any request of the schema. [`Output::Response`] has its result. The views follow by
+    /// the server's pushes, so they may show the effect a little later.
     ///
     /// # Errors
     /// [`Error::Invalid`] for a frame that belongs to the connection, and [`Error::Full`].
