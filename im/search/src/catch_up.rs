@@ -28,28 +28,20 @@ pub(crate) fn run(writer: &mut Writer<'_>, since: LogTime) -> Result<(), Interru
     let mut unseen = writer.snapshot.conversations()?;
     let mut comparison = Comparison { writer, update: Update::new(hasher) };
 
-    let mut after: Option<ConversationId> = None;
-    loop {
-        let limit = READ_ROWS.into();
-        let extents =
-            comparison.writer.read(|rows| rows.conversation_extents(after.as_ref(), limit))?;
-        let Some(last) = extents.last() else { break };
-        after = Some(last.conversation.clone());
-
-        for extent in &extents {
-            let hash = hasher.conversation(&extent.conversation);
-            let is_indexed = unseen.remove(&hash);
-            if extent.changed_at >= since {
-                comparison.compare(extent, hash, is_indexed)?;
-            }
-        }
-        comparison.write_if_due()?;
+    comparison.compare_chosen(|extent, hash| {
+        unseen.remove(&hash);
+        extent.changed_at >= since
+    })?;
+    if unseen.is_empty() {
+        return Ok(());
     }
 
-    for dismissed in unseen {
-        comparison.update.remove_below(dismissed, Sequence(u64::MAX));
+    for dismissed in &unseen {
+        comparison.update.remove_below(*dismissed, Sequence(u64::MAX));
     }
-    comparison.write()
+    comparison.write()?;
+    // After a crash the files may be ahead of the rows, so one of these may have begun meanwhile.
+    comparison.compare_chosen(|_, hash| unseen.contains(&hash))
 }
 
 struct Comparison<'a, 'b> {
@@ -58,14 +50,32 @@ struct Comparison<'a, 'b> {
 }
 
 impl Comparison<'_, '_> {
-    fn compare(
+    /// Goes through the conversations of the rows, and brings those up to date that are chosen.
+    fn compare_chosen(
         &mut self,
-        extent: &ConversationExtent,
-        hash: u64,
-        is_indexed: bool,
+        mut is_chosen: impl FnMut(&ConversationExtent, u64) -> bool,
     ) -> Result<(), Interruption> {
+        let mut after: Option<ConversationId> = None;
+        loop {
+            let limit = READ_ROWS.into();
+            let extents =
+                self.writer.read(|rows| rows.conversation_extents(after.as_ref(), limit))?;
+            let Some(last) = extents.last() else { return self.write() };
+            after = Some(last.conversation.clone());
+
+            for extent in &extents {
+                let hash = self.writer.snapshot.hasher.conversation(&extent.conversation);
+                if is_chosen(extent, hash) {
+                    self.compare(extent, hash)?;
+                }
+            }
+            self.write_if_due()?;
+        }
+    }
+
+    fn compare(&mut self, extent: &ConversationExtent, hash: u64) -> Result<(), Interruption> {
         let first = *extent.seqs.start();
-        if is_indexed && first > Sequence(1) {
+        if first > Sequence(1) {
             self.update.remove_below(hash, first);
         }
 

@@ -1,4 +1,4 @@
-//! The index's folder: opening, commits and merges. Each call has finished its work when it returns.
+//! The index's folder: opening, commits and merges. No work outlasts a call.
 
 use std::{fs, io, path::Path, sync::Arc};
 

@@ -23,8 +23,8 @@ use crate::{
 /// How long a node lets removed text stay in the files. Erasing rewrites each segment that has
 /// some, so it is done for many messages at once.
 pub const ERASE_WITHIN: Duration = Duration::from_mins(10);
-/// The index leaves so much of the disk to the log, without which the node would stop.
-const FREE_BYTES_MIN: u64 = 256 << 20;
+/// The index leaves so much of the disk to the log and to uploads, which cannot do without.
+const FREE_BYTES_MIN: u64 = 1 << 30;
 /// The back-off after the second failure in a row. It doubles with each further one.
 const BACK_OFF_MIN: Duration = Duration::from_secs(5);
 const BACK_OFF_MAX: Duration = Duration::from_hours(1);
@@ -215,7 +215,7 @@ impl<'a> Writer<'a> {
             || self.is_time_to_erase(state)
     }
 
-    /// Whether [`Self::do_due_work`] has any. Long work asks often, and so ends when the node stops.
+    /// Whether [`Self::do_due_work`] has any. Long work asks often, and so ends at a stop.
     pub(crate) fn is_due(&self) -> Result<bool, Interruption> {
         let state = self.shared.state.lock();
         if state.is_stopping {
@@ -294,7 +294,7 @@ impl<'a> Writer<'a> {
         self.publish(0, 0)
     }
 
-    /// Lets searches see the files as they are, in place of the first pending rounds and their bytes.
+    /// Lets searches see the files as they are, in place of the first pending rounds.
     fn publish(&mut self, rounds: usize, bytes: usize) -> Result<(), Interruption> {
         self.snapshot = Arc::new(self.files.snapshot()?);
         report_size(self.snapshot.messages(), files::folder_bytes(&self.settings.dir)?);

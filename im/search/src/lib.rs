@@ -1,10 +1,10 @@
 //! The index of chat messages: derived state that each node keeps for itself, with tantivy.
 //!
 //! The index only proposes candidates; [`state_chat::search`] checks them against the rows. The
-//! thread that applies commands hands the messages that they wrote to a [`Feed`]. There they wait in
-//! memory, where searches see them at once, until the [`Indexer`] writes a large batch. Whatever the
-//! feed missed, by a restart, a snapshot or an overflow, the indexer finds by comparing the index
-//! with the rows; a rebuild is that comparison with an empty index. Meanwhile searches scan.
+//! thread that applies commands hands the messages that they wrote to a [`Feed`]. There they wait
+//! in memory, where searches see them at once, until the [`Indexer`] writes a large batch. Whatever
+//! the feed missed, by a restart, a snapshot or an overflow, the indexer finds by comparing the
+//! index with the rows; a rebuild is that comparison with an empty index. Meanwhile searches scan.
 //!
 //! Codemap: `feed` the changes in memory; `indexer` the thread; `catch_up` the comparison; `files`
 //! the folder, commits and merges; `update` what a commit changes; `schema` documents; `terms`

@@ -189,7 +189,7 @@ metrics! {
         Counter stoa_im_requests_refused_total() "Requests beyond the node's queue."
         Counter stoa_im_reads_refused_total() "Queries beyond 1024 at once."
         Counter stoa_im_searches_total(method) "Searches of messages: by index or by scan."
-        Counter stoa_im_searches_refused_total() "Searches beyond 64 at once."
+        Counter stoa_im_searches_refused_total() "Searches beyond 1024 at once."
         Gauge stoa_im_search_index_complete() "1 while searches use the index, 0 while they scan."
         Gauge stoa_im_search_index_messages() "Messages in the files of the search index."
         Gauge stoa_im_search_index_bytes() "Size of those files."

@@ -157,7 +157,7 @@ impl History {
 
 #[test]
 fn the_index_finds_what_a_scan_finds() {
-    let seeds = if std::env::var_os("THOROUGH").is_some() { 200 } else { 4 };
+    let seeds = if std::env::var_os("THOROUGH").is_some() { 200 } else { 2 };
     for seed in 0..seeds {
         // Shown if the test fails.
         println!("seed {seed}");

@@ -3,14 +3,14 @@
 use std::{
     path::PathBuf,
     sync::{
-        Arc,
+        Arc, Barrier,
         atomic::{AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use im_search::{ERASE_WITHIN, Feed, Host, Index, Indexer, Settings};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use proto::{
     im::{
         Action, Actor, Body, ClientKey, Command, Content, ConversationId, Credential,
@@ -35,11 +35,19 @@ const WITHIN: Duration = Duration::from_mins(2);
 pub(crate) struct Disk {
     pub(crate) rows: Arc<RwLock<Memory>>,
     pub(crate) used_bytes: Arc<AtomicU64>,
+    /// The indexer meets it twice after its next read.
+    pub(crate) pause: Arc<Mutex<Option<Arc<Barrier>>>>,
 }
 
 impl Host for Disk {
     fn read(&self, look: &mut dyn FnMut(&dyn View)) {
         look(&*self.rows.read());
+
+        let pause = self.pause.lock().take();
+        if let Some(barrier) = pause {
+            barrier.wait();
+            barrier.wait();
+        }
     }
 
     fn free_bytes(&self) -> u64 {

@@ -1,6 +1,11 @@
 //! The index follows the rows, whatever happens to its files.
 
-use std::{fs, path::PathBuf, sync::atomic::Ordering, time::Duration};
+use std::{
+    fs,
+    path::PathBuf,
+    sync::{Arc, Barrier, atomic::Ordering},
+    time::Duration,
+};
 
 use proto::im::{Action, Content, limit::CONTENT_BYTES_MAX};
 
@@ -28,6 +33,28 @@ fn a_restart_keeps_the_files_and_adds_what_they_lack() {
     node.restart();
     assert_eq!(node.find("ada", "letter"), ["second letter", "first letter"]);
     assert!(!before.is_empty() && before.iter().all(|file| file.exists()));
+}
+
+#[test]
+fn files_that_are_ahead_of_the_rows_lose_nothing_while_the_log_is_applied_again() {
+    let mut node = Node::started();
+    node.send("bob", "c:bob:dan", "other");
+    let earlier_rows = node.disk.rows.read().clone();
+    node.send("ada", "c:ada:bob", "first letter");
+    node.stop();
+    *node.disk.rows.write() = earlier_rows;
+
+    let pause = Arc::new(Barrier::new(2));
+    *node.disk.pause.lock() = Some(Arc::clone(&pause));
+    node.erase_within = Duration::ZERO;
+    node.restart_without_waiting();
+    pause.wait();
+    // The comparison has passed the place of this conversation.
+    node.send("ada", "c:ada:bob", "first letter");
+    pause.wait();
+
+    node.wait_until_complete();
+    assert_eq!(node.find("bob", "letter"), ["first letter"]);
 }
 
 #[test]

@@ -14,8 +14,10 @@ use proto::{
 use state_chat::SearchMethod;
 use tokio::sync::Semaphore;
 
-/// Searches at once; more are refused, because each holds a thread.
-const SEARCHES_MAX: usize = 64;
+/// Searches that run or wait; more are refused.
+const SEARCHES_MAX: usize = 1_024;
+/// Each holds one of the few blocking threads, which files and passwords need too.
+const RUNNING_MAX: usize = 8;
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// Answers searches. Cheap to clone.
@@ -23,12 +25,14 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 pub(super) struct Searches {
     log: LogClient,
     index: Index,
-    permits: Arc<Semaphore>,
+    admitted: Arc<Semaphore>,
+    running: Arc<Semaphore>,
 }
 
 impl Searches {
     pub(super) fn new(log: LogClient, index: Index) -> Self {
-        Self { log, index, permits: Arc::new(Semaphore::new(SEARCHES_MAX)) }
+        let admitted = Arc::new(Semaphore::new(SEARCHES_MAX));
+        Self { log, index, admitted, running: Arc::new(Semaphore::new(RUNNING_MAX)) }
     }
 
     pub(super) async fn answer(
@@ -36,18 +40,17 @@ impl Searches {
         viewer: Option<UserId>,
         search: Box<Search>,
     ) -> Result<Box<Answer>, RequestError> {
-        // Another node may have acknowledged a message a moment ago.
-        self.log.try_catch_up().await;
-
-        let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
+        let Ok(_admitted) = Arc::clone(&self.admitted).try_acquire_owned() else {
             metrics::counter!("stoa_im_searches_refused_total").increment(1);
             let retry = Retry::After(RETRY_AFTER);
             return Err(NodeError { retry, ..ErrorCode::NodeOverloaded.into() }.into());
         };
-        let answer = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            self.run(viewer.as_ref(), &search)
-        });
+        // Another node may have acknowledged a message a moment ago.
+        self.log.try_catch_up().await;
+
+        // The semaphore is never closed.
+        let _running = Arc::clone(&self.running).acquire_owned().await;
+        let answer = tokio::task::spawn_blocking(move || self.run(viewer.as_ref(), &search));
         answer.await.map_err(|_| NodeError::from(ErrorCode::Internal))?
     }
 
@@ -67,7 +70,7 @@ impl Searches {
     }
 }
 
-/// The rows, held for one read at a time: commands would wait for a view that lasted a whole search.
+/// The rows, held for one read at a time: commands would wait for the view of a whole search.
 struct ShortReads<'a> {
     log: &'a LogClient,
     /// Why a read showed nothing.

@@ -70,7 +70,7 @@ pub fn search(
 ) -> Result<SearchResults, Reject> {
     let mut found = run(&Reader { view, at: LogTime(0), viewer }, search, method)?;
     for (conversation, message) in &mut found.messages {
-        ChatRows(view).add_details(viewer, conversation, message);
+        ChatRows(view).add_details(Some(&search.user), conversation, message);
     }
     Ok(found)
 }
