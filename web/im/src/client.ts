@@ -42,7 +42,7 @@ export class Client {
   readonly rest: Rest;
   /** Groups that were asked for, by id. */
   readonly groups: Map<string, Group>;
-  /** Resolves when the model has what the store had, which needs no network. */
+  /** Resolves when the model has all that the store had, which needs no network. */
   readonly restored: Promise<void>;
   private readonly model: Model;
   private readonly shared: SharedSocket | undefined;
@@ -133,7 +133,7 @@ export class Client {
     await this.model.context.storage.suspend();
   }
 
-  /** Goes on after `suspend`. Call it whenever the app comes into sight: it also replaces a tab that has gone to sleep. */
+  /** Goes on after `suspend`. Call it whenever the app comes into sight: it also replaces a sleeping tab's socket. */
   resume(): void {
     if (this.state.kind === "suspended") this.start();
     else this.shared?.tabs?.check();

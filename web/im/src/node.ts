@@ -12,6 +12,9 @@ const COMMITTED = "committed";
 const VALUES = "values";
 /** Holds the id of the process that has the store open. */
 const LOCK = "lock";
+/** Characters of keys that file names cannot have, and those that stand in for them. */
+const RESERVED = "/:|";
+const STAND_INS = ",;!";
 
 /** The locks that this process holds. */
 const heldLocks = new Set<string>();
@@ -38,10 +41,10 @@ export class FolderStore implements Store {
   }
 
   async list(prefix: string): Promise<[string, StoredValue][]> {
-    const start = nameOf(prefix);
+    const start = stemOf(prefix);
     const entries: [string, StoredValue][] = [];
     for (const name of await this.opened()) {
-      if (name.startsWith(start)) entries.push([keyOf(name), await this.read(name)]);
+      if (name.startsWith(start) && keyOf(name).startsWith(prefix)) entries.push([keyOf(name), await this.read(name)]);
     }
     return entries;
   }
@@ -128,15 +131,25 @@ export class FolderStore implements Store {
   }
 }
 
-/** A key as a file's name. Capitals are marked, because some file systems ignore case. */
+/**
+ * A key as a file's name, which the longest ids must keep below 255 bytes. Some file systems ignore case, so the name
+ * is in lower case, and a number after it has a bit for each capital.
+ */
 function nameOf(key: string): string {
-  const escaped = key.replace(/[^\w.@+=~-]/g, (character) => encodeURIComponent(character).toLowerCase());
-  return escaped.replace(/[A-Z]/g, (capital) => `^${capital.toLowerCase()}`);
+  const capitals = [...key].map((character) => (/[A-Z]/.test(character) ? "1" : "0")).reverse();
+  return `${stemOf(key)}.${BigInt(`0b0${capitals.join("")}`).toString(16)}`;
+}
+
+function stemOf(key: string): string {
+  return key.replace(/[^\w.@+=~-]/gu, (character) => STAND_INS[RESERVED.indexOf(character)] ?? encodeURIComponent(character)).toLowerCase();
 }
 
 function keyOf(name: string): string {
-  const escaped = name.slice(0, name.lastIndexOf("."));
-  return decodeURIComponent(escaped.replace(/\^[a-z]/g, (marked) => marked.slice(1).toUpperCase()));
+  const [, stem = "", hex = "0"] = /^(.*)\.(\w+)\.\w+$/.exec(name) ?? [];
+  const capitals = BigInt(`0x${hex}`);
+
+  const lower = decodeURIComponent([...stem].map((character) => RESERVED[STAND_INS.indexOf(character)] ?? character).join(""));
+  return [...lower].map((character, index) => ((capitals >> BigInt(index)) & 1n ? character.toUpperCase() : character)).join("");
 }
 
 async function writeDurably(path: string, value: StoredValue): Promise<void> {

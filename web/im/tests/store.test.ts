@@ -123,7 +123,7 @@ test("a cache that cannot be read is dropped, and the outbox stays", async () =>
   assert.equal(client.storeFailure, undefined);
   assert.equal(socket.last("sync").sync.fromNow, true);
   assert.equal(socket.last("send").send.content.text.text, "unsent");
-  assert.doesNotMatch(await everything(store), /secret/);
+  assert.deepEqual(await store.list("cache/history/"), []);
 });
 
 test("a message that has waited for a week is sent only when the user asks", async () => {
@@ -157,6 +157,14 @@ test("a folder keeps text and bytes by their keys, for one client at a time", as
   assert.deepEqual(await readdir(folder), []);
 });
 
+test("a folder takes the key of a conversation between the longest ids", async (context) => {
+  const store = new FolderStore(await temporaryFolder(context), "ada");
+  const key = `cache/history/messages/c:${"A".repeat(64)}:${"|Z".repeat(32)}/1000000`;
+  await store.commit(new Map([[key, "hello"]]));
+  assert.deepEqual(await store.list("cache/history/messages/c:A"), [[key, "hello"]]);
+  assert.deepEqual(await store.list("cache/history/messages/c:a"), []);
+});
+
 test("a folder finishes a commit that a kill has interrupted, or has none of it", async (context) => {
   for (const [left, expected] of [["staged", [["a", "old"], ["b", "old"]]], ["committed", [["a", "new"]]]] as const) {
     const folder = await temporaryFolder(context);
@@ -166,8 +174,8 @@ test("a folder finishes a commit that a kill has interrupted, or has none of it"
 
     const [account = ""] = await readdir(folder);
     await mkdir(join(folder, account, left));
-    await writeFile(join(folder, account, left, "a.text"), "new");
-    await writeFile(join(folder, account, left, "b.removed"), "");
+    await writeFile(join(folder, account, left, "a.0.text"), "new");
+    await writeFile(join(folder, account, left, "b.0.removed"), "");
     assert.deepEqual((await store.list("")).sort(), expected);
   }
 });

@@ -2,7 +2,7 @@
 
 import { KEEP_PAGE, WORKER_URL } from "../worker/protocol";
 
-/** Has the service worker keep the page's own files. Browsers have such workers only on pages with TLS, and on localhost. */
+/** Has the service worker keep the page's own files. Browsers allow that only with TLS, and on localhost. */
 export function keepPageOffline(): void {
   if (!("serviceWorker" in navigator)) return;
 

@@ -59,8 +59,7 @@ export class Commands {
     this.#presenceOf = [];
 
     client.start();
-    await client.restored;
-    if (waitForRows) await this.#until("conversations", () => client.list().length >= rows);
+    await (waitForRows ? this.#until("conversations", () => client.list().length >= rows) : client.restored);
   }
 
   close = () => this.#client.close();

@@ -2,6 +2,7 @@
 
 import { Backlog } from "../backlog.js";
 import { RequestError } from "../link.js";
+import { CACHE, CACHE_FORMAT, type Transaction } from "../store/storage.js";
 import { Table } from "../store/table.js";
 import type { WireConversation } from "../wire.js";
 import type { Context } from "./context.js";
@@ -9,6 +10,9 @@ import { Conversation, type ConversationRow } from "./conversation.js";
 import { Log } from "./log.js";
 
 const PAGE = 100;
+/** The top of the list is stored once more, so that it shows before thousands of rows are read. */
+const FIRST_SCREEN = `${CACHE}firstScreen/${CACHE_FORMAT}`;
+const FIRST_SCREEN_ROWS = 30;
 
 export class ConversationList {
   readonly all = new Map<string, Conversation>();
@@ -25,10 +29,12 @@ export class ConversationList {
     private readonly context: Context,
     private readonly updated: (conversation: Conversation, isRevised: boolean) => void,
   ) {
-    this.table = new Table(context.storage, "conversations", (id) => {
+    const rowOf = (id: string): ConversationRow | undefined => {
       const conversation = this.all.get(id);
       return conversation !== undefined && (conversation.head > 0 || conversation.draft !== "") ? conversation.row() : undefined;
-    });
+    };
+    const firstScreen = () => this.sorted().slice(0, FIRST_SCREEN_ROWS).filter(({ head }) => head > 0).map((one) => [one.id, one.row()]);
+    this.table = new Table(context.storage, "conversations", rowOf, () => context.storage.touch(FIRST_SCREEN, firstScreen));
   }
 
   /** A conversation; one that has not begun is empty. */
@@ -49,9 +55,16 @@ export class ConversationList {
     return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (a.id < b.id ? -1 : 1));
   }
 
+  async restoreFirstScreen(transaction: Transaction): Promise<void> {
+    // If it is damaged, the same rows follow with the others.
+    const rows = (await transaction.get<[string, ConversationRow][]>(FIRST_SCREEN).catch(() => undefined)) ?? [];
+    for (const [id, row] of rows) this.restore(id, row);
+    if (rows.length > 0) this.announcePage();
+  }
+
   restore(id: string, row: ConversationRow): void {
-    this.get(id).restore(row);
-    this.hasFirstPage = true;
+    // One of the first screen may have been changed since.
+    if (this.get(id).head === 0) this.get(id).restore(row);
   }
 
   /** Stores a conversation that has changed, and tells the listeners. */

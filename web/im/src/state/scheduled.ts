@@ -11,7 +11,7 @@ export class Scheduled {
 
   constructor(private readonly context: Context) {}
 
-  /** Has the server send a message at a time in Unix milliseconds. Returns its `cmid`, with which it can be replaced. */
+  /** Has the server send a message at a time in Unix milliseconds. Returns its `cmid`, which can replace it. */
   async add(id: string, at: number, content: Content, options: Options = {}, cmid = newCmid(this.context.host.now())): Promise<string> {
     await this.context.request("schedule", { at: String(at), send: { ...addressOf(id, this.context.user), cmid, content, options } });
     await this.fetch();

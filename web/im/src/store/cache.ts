@@ -7,10 +7,8 @@ import type { Roster, RosterRow } from "../state/roster.js";
 import type { Scheduled } from "../state/scheduled.js";
 import type { Sync, SyncPosition } from "../sync.js";
 import type { ScheduledMessage } from "../wire.js";
-import { CACHE, type Storage, type Transaction } from "./storage.js";
+import { CACHE, CACHE_FORMAT, type Storage, type Transaction } from "./storage.js";
 
-/** A cache of another format is dropped and fetched again. The outbox has no such number: it must stay readable. */
-const FORMAT = 1;
 const ACCOUNT = `${CACHE}account`;
 
 interface AccountRow {
@@ -42,6 +40,7 @@ export class Cache {
   /** Fills the model, which must be empty. */
   async restore(transaction: Transaction): Promise<void> {
     const { conversations, profiles, roster, scheduled, sync } = this.model;
+    await conversations.restoreFirstScreen(transaction);
     const stored = await this.load(transaction);
     if (stored === undefined) return;
 
@@ -81,13 +80,13 @@ export class Cache {
   /** The sync position, the contacts or the scheduled messages have changed. */
   touch(): void {
     const { roster, scheduled, sync } = this.model;
-    this.storage.touch(ACCOUNT, (): AccountRow => ({ format: FORMAT, position: sync.position, roster: roster.row(), scheduled: scheduled.messages }));
+    this.storage.touch(ACCOUNT, (): AccountRow => ({ format: CACHE_FORMAT, position: sync.position, roster: roster.row(), scheduled: scheduled.messages }));
   }
 
   private async load(transaction: Transaction) {
     try {
       const account = await transaction.get<AccountRow>(ACCOUNT);
-      if (account?.format !== FORMAT) return undefined;
+      if (account?.format !== CACHE_FORMAT) return undefined;
 
       const conversations = await this.model.conversations.table.load(transaction);
       return { account, conversations, profiles: await this.model.profiles.table.load(transaction) };

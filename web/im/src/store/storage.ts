@@ -4,6 +4,8 @@ import type { Store, StoredValue } from "./store.js";
 
 /** Everything but the outbox lies below this. */
 export const CACHE = "cache/";
+/** A cache of another format is dropped and fetched again. The outbox has no such number: it must stay readable. */
+export const CACHE_FORMAT = 1;
 
 /** Changes that wait for one commit. Reads see them. */
 export class Transaction {

@@ -14,6 +14,7 @@ export class Table<Row> {
     private readonly storage: Storage,
     name: string,
     private readonly rowOf: (id: string) => Row | undefined,
+    private readonly touched = (): void => {},
   ) {
     this.prefix = `${CACHE}${name}/`;
   }
@@ -37,6 +38,7 @@ export class Table<Row> {
 
     const number = this.blockOf.get(id) ?? this.place(id);
     this.storage.touch(this.prefix + number, () => this.rowsOf(number));
+    this.touched();
   }
 
   /** Replaces what is stored with these rows. */
