@@ -109,8 +109,11 @@ impl Domain for Callbacks {
     type Reject = NodeError;
     type Event = Event;
 
-    fn level(_: &Command) -> Level {
-        Level::NOTIFY
+    fn level(command: &Command) -> Level {
+        match command {
+            Command::WithContext { command, .. } => Chat::level(command).max(Level::NOTIFY),
+            _ => Level::NOTIFY,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, NodeError> {
