@@ -164,6 +164,35 @@ impl World {
     }
 }
 
+/// Has Ada's file `ONE` sent in three hours, which is longer than an unused file is kept.
+fn with_scheduled_file() -> World {
+    let mut world = World::with_file();
+    let (key, options) = (ClientKey([9; 16]), MessageOptions::default());
+    let send = Box::new(Send { conversation: private(), key, content: content(ONE), options });
+    world.chat(Some("ada"), Action::Schedule { send, at: world.replica.at + 3 * HOUR });
+    world
+}
+
+#[test]
+fn a_scheduled_message_holds_its_file_and_hands_it_to_the_message() {
+    let mut world = with_scheduled_file();
+    for wait in [2 * HOUR, HOUR] {
+        world.wait(wait);
+        assert_eq!(world.references(ONE), Some(1));
+    }
+
+    world.change(1, MessageAction::Withdraw { how: RemovalReason::Deleted });
+    world.check_ends();
+}
+
+#[test]
+fn a_cancelled_message_releases_its_file() {
+    let mut world = with_scheduled_file();
+    world.wait(2 * HOUR);
+    world.chat(Some("ada"), Action::CancelScheduled(ClientKey([9; 16])));
+    world.check_ends();
+}
+
 #[test]
 fn the_quota_is_charged_at_creation_and_once() {
     let mut world = World::new();
