@@ -166,7 +166,7 @@ scenario("the page opens without its node, sends what was written then, and logg
   assert.equal(await stores(), 1);
   await desk.press("Log out");
   await desk.reads("Your messages");
-  assert.equal(await stores(), 0);
+  await until("the store to be erased", async () => (await stores()) === 0);
   desk.assertSound();
 });
 

@@ -70,6 +70,14 @@ export class Client {
     this.directory = new Directory(model.rest);
     this.pushTargets = new PushTargets(model.rest);
 
+    // A client that was replaced leaves the cache to the one that replaced it.
+    this.on("state", () => {
+      if (this.state.kind !== "ended" || !this.isStarted) return;
+      this.isStarted = false;
+      // The next operation on the store reports a failure.
+      model.context.storage.suspend().catch(() => {});
+    });
+
     this.isRestored = options.store === undefined;
     this.restored = this.isRestored ? Promise.resolve() : this.restore();
   }
@@ -106,7 +114,7 @@ export class Client {
   /** Connects, and stays connected until `suspend` or `close`. */
   start(): void {
     const { link, context } = this.model;
-    if (!this.isStarted) context.storage.open(() => void this.takeOverStore());
+    if (!this.isStarted) context.storage.open((hasClaim) => void this.takeOverStore(hasClaim));
     this.isStarted = true;
 
     if (!this.isRestored) return;
@@ -137,12 +145,15 @@ export class Client {
   resume(): void {
     if (this.state.kind === "suspended") this.start();
     else this.shared?.tabs?.check();
+    this.model.outbox.adopt();
   }
 
   /** Disconnects at once, and resolves when the store has everything. Unsent messages stay there for the next start. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.stop();
-    return this.model.context.storage.close();
+    // Messages may be waiting to be stored behind those of an earlier run.
+    if (!this.isRestored) await this.restored;
+    if (!this.isStarted) await this.model.context.storage.close();
   }
 
   /** Closes the client and erases its store, with any unsent messages. Call it when the user logs out. */
@@ -332,9 +343,9 @@ export class Client {
     if (this.isStarted) this.model.link.start();
   }
 
-  private async takeOverStore(): Promise<void> {
-    await this.model.cache.takeOver();
-    this.model.adoptOutbox();
+  private async takeOverStore(hasClaim: () => boolean): Promise<void> {
+    await this.model.cache.takeOver(hasClaim);
+    if (hasClaim()) this.model.outbox.adopt();
   }
 
   private stop(): void {

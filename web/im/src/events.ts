@@ -23,6 +23,15 @@ export class Events {
   }
 
   emit(name: EventName, id = ""): void {
-    for (const listener of [...(this.listeners.get(name) ?? [])]) listener(id);
+    for (const listener of [...(this.listeners.get(name) ?? [])]) {
+      try {
+        listener(id);
+      } catch (error) {
+        // The application's fault is reported, but must not interrupt a change of the model.
+        queueMicrotask(() => {
+          throw error;
+        });
+      }
+    }
   }
 }

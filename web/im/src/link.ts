@@ -161,16 +161,18 @@ export class Link {
     this.comeBack(0);
   }
 
-  /** Takes the push of an own message for the response to its send, which may never come. */
-  confirm(cmid: string, sent: unknown): void {
+  /** Stops waiting for the response to a message's send, which gets `outcome` instead. */
+  settleSend(cmid: string, outcome: object | Error): void {
     const isOfMessage = ({ body }: Request): boolean => (body["send"] as { cmid?: string } | undefined)?.cmid === cmid;
     const request = [...this.flying.values(), ...this.waiting].find(isOfMessage);
     if (request === undefined) return;
 
     if (this.waiting.includes(request)) this.waiting.splice(this.waiting.indexOf(request), 1);
     else this.flying.delete(request.rid);
-    request.done(sent);
-    this.flow();
+    if (outcome instanceof Error) request.fail(outcome);
+    else request.done(outcome);
+    // Not at once: the caller may have more to settle.
+    queueMicrotask(() => this.flow());
   }
 
   private hangUp(): void {

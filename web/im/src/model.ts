@@ -113,7 +113,7 @@ export class Model {
     this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)));
     this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate));
     this.receipts = new Receipts(context, conversations, this.pacer);
-    this.threads = new Threads(context, conversations);
+    this.threads = new Threads(context, conversations, this.history);
     this.scheduled = new Scheduled(context);
     this.live = new LiveChats(context);
     this.roster = new Roster(ask, events);
@@ -147,12 +147,9 @@ export class Model {
       if (drafting) this.settings.resendDraft(id);
       if (last !== undefined) this.history.expiry.note(id, expiryOf(last));
     }
+    // The earlier run may have ended between learning of a change to them and fetching them.
+    if (this.sync.position !== undefined) this.scheduled.fetch().catch(ignore);
     for (const name of ["state", "conversations", "people", "scheduled"] as const) this.events.emit(name);
-  }
-
-  /** Takes up what another tab has left in the outbox. */
-  adoptOutbox(): void {
-    this.context.storage.editCache((transaction) => this.outbox.restore(transaction));
   }
 
   end(): void {
@@ -169,7 +166,7 @@ export class Model {
   private connected({ resumed, limits, serverTime }: Connected): void {
     if (serverTime !== undefined) this.history.expiry.clockOffsetMs = long(serverTime) - this.context.host.now();
     this.live.rejoin();
-    this.adoptOutbox();
+    this.outbox.adopt();
     if (resumed === true) return;
 
     this.sync.restart();
@@ -259,7 +256,8 @@ export class Model {
 
     // Only the server knows the title of a new conversation, what a gap holds, and which threads the user follows.
     const isUncertain = head === 0 || message.seq > head + 1 || message.thread !== undefined;
-    if (isUncertain && message.seq > head) this.conversations.stale.add(id);
+    const isUnreadByPeer = message.sender === conversation.peer && conversation.receipts(message.seq).read === 0;
+    if ((isUncertain || isUnreadByPeer) && message.seq > head) this.conversations.stale.add(id);
     else if (message.sender === this.context.user && conversation.unread > 0) this.conversations.recount(id);
     this.conversations.changed(id);
   }

@@ -20,6 +20,25 @@ const says = (seq: number, more = {}) => ({ seq: String(seq), at: "1000000", sen
 const idle = (): Promise<void> => new Promise(setImmediate);
 const everything = async (store: Store): Promise<string> => JSON.stringify(await store.list(""));
 
+/** One store for several tabs, which get their claims in turn. */
+class SharedStore extends MemoryStore {
+  private claims: (() => void)[] = [];
+
+  forTab(): Store {
+    let own: (() => void) | undefined;
+    const claim = (granted: () => void): void => {
+      own = granted;
+      if (this.claims.push(granted) === 1) granted();
+    };
+    const close = async (): Promise<void> => {
+      const wasFirst = this.claims[0] === own;
+      this.claims = this.claims.filter((other) => other !== own);
+      if (wasFirst) this.claims[0]?.();
+    };
+    return Object.assign(Object.create(this), { claim, close });
+  }
+}
+
 async function open(store: Store, host = new FakeHost()) {
   const client = new Client({ host, url: "ws://x", user: "ada", tokens: async () => ({ token: "t", device: "d" }), store });
   client.start();
@@ -140,6 +159,70 @@ test("a message that has waited for a week is sent only when the user asks", asy
 
   void client.resend(CHAT, cmid);
   assert.equal(socket.last("send").send.cmid, cmid);
+});
+
+test("a send that an outage has held up for a week is not repeated", async () => {
+  const { client, host } = await pushed(new MemoryStore(), []);
+  await client.queue(CHAT, text("perhaps stored"));
+  await client.suspend();
+  await host.pass(7 * DAY_MS);
+
+  client.resume();
+  await host.pass(0);
+  host.socketNow.enter();
+  await idle();
+  assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, host.socketNow.got("send").length], ["TooOld", 0]);
+});
+
+test("a message that is queued before closing is stored, and one after it fails", async () => {
+  const store = new MemoryStore();
+  const client = new Client({ host: new FakeHost(), url: "ws://x", user: "ada", tokens: async () => undefined, store });
+  void client.queue(CHAT, text("in time"));
+  await client.close();
+
+  assert.match(await everything(store), /in time/);
+  assert.equal((await client.queue(CHAT, text("too late"))).failureName, "Ended");
+});
+
+test("a tab that takes the store over skips nothing that the other tab has synced", async () => {
+  const shared = new SharedStore();
+  const first = await pushed(shared.forTab(), [says(1)]);
+  const second = await open(shared.forTab());
+
+  first.socket.tell({ changed: {} });
+  await first.host.pass(1_000);
+  first.socket.answer("sync", { synced: { userSeq: "9", heads: "h2", conversations: [{ id: "g:new", head: "1", listed: true }] } });
+  await first.client.close();
+  await idle();
+
+  second.socket.enter();
+  assert.deepEqual(second.socket.last("sync").sync, { userSeq: "4", heads: "h1", limit: 100, peers: true });
+  assert.match(await everything(shared), /h1/);
+});
+
+test("a tab that was replaced writes no more of the cache", async () => {
+  const store = new MemoryStore();
+  const { client, socket } = await pushed(store, [says(1)]);
+  socket.drop(4409);
+  await idle();
+
+  const before = await everything(store);
+  client.read(CHAT);
+  await idle();
+  assert.equal(await everything(store), before);
+});
+
+test("what a closed tab has left unsent goes before what another tab writes next", async () => {
+  const shared = new SharedStore();
+  const staying = await open(shared.forTab());
+  const closing = await open(shared.forTab());
+  await closing.client.queue(CHAT, text("first"));
+  await closing.client.close();
+
+  await staying.host.pass(1);
+  await staying.client.queue(CHAT, text("second"));
+  staying.socket.enter();
+  assert.deepEqual(staying.socket.got("send").map(({ send }) => send.content.text.text), ["first"]);
 });
 
 test("a folder keeps text and bytes by their keys, for one client at a time", async (context) => {

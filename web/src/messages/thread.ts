@@ -130,6 +130,11 @@ export class ThreadView {
     if (this.conversation.isMarked("unread")) carry(client.settings.mark(id, "unread", false));
   }
 
+  /** Whether opening it anew would lose nothing that the user has begun. */
+  get isUntouched(): boolean {
+    return this.root === undefined && this.conversation.draft === "";
+  }
+
   /** Takes it away. */
   close(): void {
     this.unlisten();

@@ -187,7 +187,9 @@ class Desk {
     this.isLoggingOut = true;
 
     void this.notifier.stop();
-    void Promise.allSettled([leave(this.client.user), this.client.erase()]).then(this.gone);
+    void leave(this.client.user).then(this.gone);
+    // A store that does not respond must not keep the messages on the screen.
+    this.client.erase().catch(() => {});
   }
 
   /** Shows the message that was sought, if it is in the conversation that is open. */
@@ -269,7 +271,7 @@ class Desk {
     show(this.noticeButton, state.kind === "ended" || isAway(state));
 
     // A conversation that was opened from the store opens again, at the first of the messages that the sync has found.
-    if (ready && !this.wasReady && this.thread !== undefined && this.client.conversation(this.thread.id).unread > 0) {
+    if (ready && !this.wasReady && this.thread?.isUntouched === true && this.client.conversation(this.thread.id).unread > 0) {
       this.thread.close();
       this.thread = undefined;
     }

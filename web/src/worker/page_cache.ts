@@ -1,5 +1,5 @@
-// The files of the messages page, for when the node cannot be reached. A node that responds always has the last word,
-// so an upgrade shows at the next load. Nothing of a user is cached here.
+// The files of the messages page, for when the node cannot be reached. The node is always asked first, so an upgrade
+// shows at the next load. Nothing of a user is cached here.
 
 /** The build fills these in: the paths of the files, the page's script first, and a hash of those paths. */
 declare const PAGE_FILES: string[];
@@ -27,11 +27,12 @@ export async function keepPage(scope: string): Promise<void> {
 
 /** Undefined for a request that is none of this cache's business. */
 export function responseFor(request: Request, scope: string): Promise<Response> | undefined {
-  const { origin, pathname, hash } = new URL(request.url);
+  const { origin, pathname, search, hash } = new URL(request.url);
   const url = origin + pathname;
   if (request.method !== "GET") return undefined;
 
-  if (request.mode === "navigate") return url === scope && hash.startsWith("#messages") ? networkFirst(request, scope) : undefined;
+  // The installed app begins at the bare address, whose page links to the messages.
+  if (request.mode === "navigate") return url === scope && (search === "" || hash.startsWith("#messages")) ? networkFirst(request, scope) : undefined;
   // The name of an asset has the hash of its content, so a cached one is never stale.
   return url.startsWith(`${scope}assets/`) ? cached(url).then((found) => found ?? fetch(request)) : undefined;
 }

@@ -151,6 +151,7 @@ export class Conversation {
   /** Counts a message that is new. `isSentNow`: it is known not to be a scheduled one, which reads nothing. */
   saw(message: Message, isSentNow = false): void {
     if (message.seq <= this.head) return;
+    const hadPeerReadAll = this.receipts(this.head).read > 0;
     this.head = message.seq;
     this.at = Math.max(this.at, message.at);
     this.last = message;
@@ -165,14 +166,21 @@ export class Conversation {
     // As on the server, a group's notices have no sender and do not count.
     if (message.sender !== "" && noUnread !== true) this.unread += 1;
     if (mentionAll === true || mentions?.includes(this.me) === true) this.mentioned = true;
-    if (message.sender === this.peer) this.cursor(message.sender, { read: message.seq, delivered: message.seq });
+    // Sending reads all before it, unless the message was scheduled. Where that matters, the server must say.
+    if (message.sender === this.peer && hadPeerReadAll) this.cursor(message.sender, { read: message.seq, delivered: message.seq });
   }
 
   /** Takes a message that was changed. */
   changed(message: Message): void {
-    if (this.last?.seq === message.seq && this.last.revision <= message.revision) this.last = message;
+    this.editCopies((old) => (old.seq === message.seq && old.revision <= message.revision ? message : old));
     this.revision = Math.max(this.revision, message.revision);
     this.log?.change(message);
+  }
+
+  /** Changes the copies of single messages that lie outside the log. `undefined` removes one. */
+  editCopies(change: (message: Message) => Message | undefined): void {
+    this.last &&= change(this.last);
+    for (const thread of this.threads.values()) thread.message &&= change(thread.message);
   }
 
   /** Forgets what the server has said of its messages, so that `update` may go back. */

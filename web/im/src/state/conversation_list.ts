@@ -52,7 +52,7 @@ export class ConversationList {
   /** Those of the list, pinned ones first, then the newest. */
   sorted(): Conversation[] {
     const timeOf = ({ at, outgoing }: Conversation): number => Math.max(at, outgoing.at(-1)?.at ?? 0);
-    return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (a.id < b.id ? -1 : 1));
+    return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (a.id < b.id ? 1 : -1));
   }
 
   async restoreFirstScreen(transaction: Transaction): Promise<void> {
@@ -89,7 +89,7 @@ export class ConversationList {
   trim(id: string, first: number): void {
     const conversation = this.get(id);
     conversation.first = Math.max(conversation.first, first);
-    if ((conversation.last?.seq ?? first) < first) conversation.last = undefined;
+    conversation.editCopies((message) => (message.seq < first ? undefined : message));
 
     conversation.log?.trim(first);
     this.context.archive.trim(id, first);
@@ -102,7 +102,7 @@ export class ConversationList {
     const conversation = this.all.get(id);
     if (conversation === undefined) return;
 
-    if (conversation.last?.seq === seq) conversation.last = undefined;
+    conversation.editCopies((message) => (message.seq === seq ? undefined : message));
     conversation.log?.hide(seq);
     this.recount(id);
     this.changed(id);
@@ -144,8 +144,9 @@ export class ConversationList {
       const page = await this.context.requestInBackground("conversationList", { after, limit: PAGE });
       for (const wire of page.conversations ?? []) {
         // A head that has moved since was pushed, and may be newer than the page.
-        if (unseen.get(wire.id) === this.get(wire.id).head) this.get(wire.id).rewind();
-        unseen.delete(wire.id);
+        const conversation = this.get(wire.id);
+        if (conversation.head !== (unseen.get(wire.id) ?? 0)) this.stale.add(wire.id);
+        if (unseen.delete(wire.id)) conversation.rewind();
         this.update(wire);
       }
       this.announcePage();

@@ -31,6 +31,7 @@ export class History {
   private readonly running = new Map<string, { done: Promise<void>; again: boolean }>();
   /** Conversations with a log, the longest unused first. */
   private readonly recent = new Set<string>();
+  private resets = 0;
 
   /** `fetched` is called with the messages of each page from the server. */
   constructor(
@@ -188,16 +189,28 @@ export class History {
 
   /** Makes up for what an earlier run did not get to: changes that it knew of, and expiry. */
   async checkArchive(): Promise<void> {
-    for (const [id, { revision, expiresAt }] of await this.context.archive.coverages()) {
-      if (revision < (this.conversations.all.get(id)?.revision ?? 0)) this.revised.add(id);
+    const { archive } = this.context;
+    if (archive.isStale) archive.clear();
+
+    for (const [id, { ranges, revision, expiresAt }] of await archive.coverages()) {
+      const { first = 1, revision: latest = 0 } = this.conversations.all.get(id) ?? {};
+      if ((ranges[0]?.low ?? first) < first) archive.trim(id, first);
+      if (revision < latest) this.revised.add(id);
       if (expiresAt !== undefined) this.expiry.note(id, expiresAt);
     }
   }
 
   /** Drops all history, because changes to it were missed. Open conversations fetch theirs again. */
   reset(): void {
+    this.resets += 1;
     this.context.archive.clear();
     for (const conversation of this.conversations.all.values()) conversation.log = undefined;
+  }
+
+  /** The messages without expired content. The others expire in their time. */
+  unexpired(id: string, messages: Message[]): Message[] {
+    for (const message of messages) this.expiry.note(id, expiryOf(message));
+    return messages.map((message) => expired(message, this.expiry.now()));
   }
 
   private async pull(conversation: Conversation): Promise<void> {
@@ -222,7 +235,11 @@ export class History {
 
   /** Pulls the page that ends at `high`, or the newest. */
   private async pullDown(conversation: Conversation, high?: number): Promise<Page> {
+    const { resets } = this;
     const response = await this.context.request("pull", { conversation: conversation.id, from: String(high ?? 0), down: true, limit: PAGE });
+    // It may have been read before the changes that the reset skips.
+    if (resets !== this.resets) return this.pullDown(conversation, high);
+
     const low = response.next === undefined ? 1 : long(response.next) + 1;
     return this.take(conversation, response, low, high ?? long(response.head));
   }
@@ -230,10 +247,11 @@ export class History {
   /** Stores a pulled page, which covers all of its range. */
   private take(conversation: Conversation, response: Messages, low: number, high: number): Page {
     const { id } = conversation;
-    const first = Math.max(1, long(response.first));
-    if (first > conversation.first) this.conversations.trim(id, first);
+    if (long(response.first) > conversation.first) this.conversations.trim(id, long(response.first));
 
-    const messages = this.unexpired(id, (response.messages ?? []).map(readMessage)).sort((a, b) => a.seq - b.seq);
+    const { first } = conversation;
+    const visible = (response.messages ?? []).map(readMessage).filter(({ seq }) => seq >= first);
+    const messages = this.unexpired(id, visible).sort((a, b) => a.seq - b.seq);
     const page = { low: Math.min(Math.max(low, first), high + 1), high, messages, revision: long(response.revision) };
     this.context.archive.add(id, page);
     this.fetched(conversation, messages);
@@ -244,14 +262,10 @@ export class History {
     const log = new Log(page.high);
     log.revision = page.revision;
     log.prepend(this.unexpired(conversation.id, page.messages), page.low);
+    log.trim(conversation.first);
 
     conversation.log = log;
     this.context.events.emit("messages", conversation.id);
-  }
-
-  private unexpired(id: string, messages: Message[]): Message[] {
-    for (const message of messages) this.expiry.note(id, expiryOf(message));
-    return messages.map((message) => expired(message, this.expiry.now()));
   }
 
   private expire(id: string, now: number): void {
@@ -262,8 +276,10 @@ export class History {
     const conversation = this.conversations.all.get(id);
     if (conversation === undefined) return;
     conversation.log?.expire(now);
-    conversation.last &&= expired(conversation.last, now);
-    for (const message of [...(conversation.log?.messages ?? []), conversation.last]) {
+    conversation.editCopies((message) => expired(message, now));
+
+    const replies = [...(conversation.log?.earlierReplies.values() ?? [])].flatMap(({ messages }) => messages);
+    for (const message of [...(conversation.log?.messages ?? []), ...replies, conversation.last]) {
       if (message !== undefined) this.expiry.note(id, expiryOf(message));
     }
     this.conversations.changed(id);

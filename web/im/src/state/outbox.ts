@@ -64,14 +64,22 @@ export class Outbox {
     }
   }
 
+  /** Takes up what another tab has left in the outbox. */
+  adopt(): void {
+    if (this.context.storage.isShared) void this.context.storage.run((transaction) => this.restore(transaction));
+  }
+
   /** Stores a message, and then shows and sends it. One with the same `cmid` is replaced. */
   async add(id: string, outgoing: Outgoing, blob?: Blob): Promise<void> {
     const { storage } = this.context;
     const entry: Entry = { conversation: id, order: this.nextOrder(), outgoing, blob, waiters: this.entries.get(outgoing.cmid)?.waiters ?? [] };
     if (this.conversations.get(id).outgoing.length >= OUTGOING_MAX) setFailure(outgoing, new RequestError(0, "TooMuch", "Too much waits to be sent."));
+    if (storage.hasStore && !storage.isUsable) setFailure(outgoing, new RequestError(0, "Ended", "The client is closed."));
     this.entries.set(outgoing.cmid, entry);
 
     if (storage.isUsable) {
+      // What another tab has queued before goes first.
+      this.adopt();
       if (blob !== undefined) void storage.run((transaction) => transaction.set(FILES + keyOf(outgoing.cmid), blob));
       await this.save(entry);
     }
@@ -118,7 +126,8 @@ export class Outbox {
     if (entry === undefined) return false;
 
     this.remove(entry);
-    this.link.confirm(cmid, { seq, at });
+    // The response to its send may never come.
+    this.link.settleSend(cmid, { seq, at });
     return true;
   }
 
@@ -130,9 +139,16 @@ export class Outbox {
     }
 
     for (const entry of this.entries.values()) {
+      // The link would repeat a send however long it has been away.
+      if (kind === "online" && this.isTooOld(entry)) this.link.settleSend(entry.outgoing.cmid, tooOld());
+
       if (kind === "ended" && this.context.storage.hasStore) wake(entry);
       else this.sendNext(this.conversations.get(entry.conversation));
     }
+  }
+
+  private isTooOld({ order }: Entry): boolean {
+    return this.context.host.now() - order > PENDING_MAX_MS;
   }
 
   private nextOrder(): number {
@@ -170,7 +186,7 @@ export class Outbox {
     const { conversation: id, outgoing } = entry;
     try {
       if (this.link.state.kind === "ended") throw new RequestError(0, "Ended", "The connection ended.");
-      if (this.context.host.now() - entry.order > PENDING_MAX_MS) throw new RequestError(0, "TooOld", "It has waited for too long.");
+      if (this.isTooOld(entry)) throw tooOld();
       await (outgoing.upload === undefined ? this.send(entry) : this.upload(entry, outgoing.upload, signal));
     } catch (error) {
       const isPassing = error instanceof ApiError && PASSING.includes(error.status);
@@ -245,6 +261,10 @@ export class Outbox {
 /** A `cmid` is base64, whose slash would begin another level of keys. */
 function keyOf(cmid: string): string {
   return cmid.replaceAll("/", "_");
+}
+
+function tooOld(): RequestError {
+  return new RequestError(0, "TooOld", "It has waited for too long.");
 }
 
 function wake(entry: Entry): void {

@@ -5,6 +5,7 @@ import { long, type WireThread } from "../wire.js";
 import type { Context } from "./context.js";
 import type { Thread } from "./conversation.js";
 import type { ConversationList } from "./conversation_list.js";
+import type { History } from "./history.js";
 import { readMessage } from "./log.js";
 
 const THREADS_PAGE = 100;
@@ -21,6 +22,7 @@ export class Threads {
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
+    private readonly history: History,
   ) {}
 
   /** The threads that were fetched, the one with the newest reply first. */
@@ -57,7 +59,8 @@ export class Threads {
     // Another call has added the same page.
     if (log.earlierReplies.get(root) !== earlier) return page.next !== undefined;
 
-    const messages = [...(page.messages ?? []).map(readMessage).reverse(), ...(earlier?.messages.filter(({ seq }) => seq >= low) ?? [])];
+    const fetched = this.history.unexpired(id, (page.messages ?? []).map(readMessage).reverse());
+    const messages = [...fetched, ...(earlier?.messages.filter(({ seq }) => seq >= low) ?? [])];
     log.earlierReplies.set(root, { low: page.next === undefined ? root + 1 : long(page.next) + 1, messages });
     this.context.events.emit("messages", id);
     return page.next !== undefined;

@@ -32,6 +32,9 @@ export interface Page extends Range {
 }
 
 export class Archive {
+  /** Whether `clear` was called while another client wrote the cache. What is stored is then not to be trusted. */
+  isStale = false;
+
   constructor(private readonly storage: Storage) {}
 
   coverage(id: string): Promise<Coverage | undefined> {
@@ -44,6 +47,8 @@ export class Archive {
 
   /** Up to `count` sequence numbers that end at `high`, if that is covered. Without `high`, the newest. */
   page(id: string, count: number, high?: number): Promise<Page | undefined> {
+    if (this.isStale) return Promise.resolve(undefined);
+
     return this.storage.run(async (transaction) => {
       const coverage = await transaction.get<Coverage>(COVERAGE + id);
       const covering = high === undefined ? coverage?.ranges.at(-1) : coverage?.ranges.find((range) => contains(range, high));
@@ -136,6 +141,7 @@ export class Archive {
   }
 
   clear(): void {
+    this.isStale = !this.storage.writesCache;
     this.storage.editCache((transaction) => transaction.removeAll(HISTORY));
   }
 

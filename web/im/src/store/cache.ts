@@ -52,29 +52,31 @@ export class Cache {
     this.restoredFrom = JSON.stringify(stored.account);
   }
 
-  /** Makes this client the one that writes the cache. */
-  async takeOver(): Promise<void> {
+  /** Makes this client the one that writes the cache, unless it has lost its claim by then. */
+  async takeOver(hasClaim: () => boolean): Promise<void> {
     const { conversations, history, profiles, sync } = this.model;
 
     await this.storage.run(async (transaction) => {
+      if (!hasClaim()) return;
       const account = await transaction.get<AccountRow>(ACCOUNT).catch(() => undefined);
-      const isUnchanged = account !== undefined && JSON.stringify(account) === this.restoredFrom;
-      const isAsRestored = isUnchanged && !sync.hasBegun;
+      const isAsRestored = account !== undefined && !sync.hasBegun && JSON.stringify(account) === this.restoredFrom;
       const stored = isAsRestored ? undefined : await this.load(transaction);
+      if (!hasClaim()) return;
       if (!isAsRestored && stored === undefined) await transaction.removeAll(CACHE);
-      if (!this.storage.isUsable) return;
 
-      this.storage.writesCache = true;
+      this.storage.writesCache = hasClaim();
       if (isAsRestored) return;
 
-      // The stored history has the changes up to the stored position only, so those after it are synced once more.
-      // A model that has never synced may be older than the store, and begins anew.
-      sync.rewind(sync.finished || isUnchanged ? stored?.account.position : undefined);
+      // The model replaces the stored rows, so the sync goes on from the model's position. But the history stays, and
+      // may lack deletions that the model has seen: the user's changes are synced from the earlier of both positions.
+      const ours = sync.position;
+      const theirs = stored?.account.position;
+      sync.rewind(ours && theirs && { heads: ours.heads, userSeq: Math.min(ours.userSeq, theirs.userSeq) });
       conversations.table.rewrite(conversations.all.keys());
       profiles.table.rewrite(profiles.users());
       this.touch();
     });
-    await history.checkArchive();
+    if (hasClaim()) await history.checkArchive();
   }
 
   /** The sync position, the contacts or the scheduled messages have changed. */

@@ -3,6 +3,8 @@
 import type { Store, StoredValue } from "./store.js";
 
 const VALUES = "values";
+/** Opening waits for as long as a frozen tab holds an erasure up. After this, the client goes on without a store. */
+const OPEN_MS = 10_000;
 
 /** An account's store in IndexedDB. Tabs may share it. */
 export class IndexedDbStore implements Store {
@@ -58,7 +60,11 @@ export class IndexedDbStore implements Store {
 
   async erase(): Promise<void> {
     await this.close();
-    await resultOf(indexedDB.deleteDatabase(this.name));
+
+    const request = indexedDB.deleteDatabase(this.name);
+    // While a frozen tab blocks it, the browser keeps the request, and lets nobody open the database before it.
+    const blocked = new Promise((done) => request.addEventListener("blocked", done));
+    await Promise.race([resultOf(request), blocked]);
   }
 
   async close(): Promise<void> {
@@ -69,14 +75,19 @@ export class IndexedDbStore implements Store {
     (await database?.catch(() => undefined))?.close();
   }
 
-  private async open(): Promise<IDBDatabase> {
+  private open(): Promise<IDBDatabase> {
     const request = indexedDB.open(this.name, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(VALUES);
 
-    const database = await resultOf(request);
-    // Another tab erases the store. Operations fail from then on, so that this tab does not fill it again.
-    database.onversionchange = () => database.close();
-    return database;
+    return new Promise((done, fail) => {
+      const timer = setTimeout(() => fail(new Error("IndexedDB does not respond.")), OPEN_MS);
+      const opened = (database: IDBDatabase): void => {
+        // Another tab erases the store. Operations fail from then on, so that this tab does not fill it again.
+        database.onversionchange = () => database.close();
+        done(database);
+      };
+      void resultOf(request).then(opened, fail).finally(() => clearTimeout(timer));
+    });
   }
 
   private async transact<T>(mode: IDBTransactionMode, work: (values: IDBObjectStore) => T): Promise<T> {

@@ -60,6 +60,8 @@ export class Storage {
   private next: Promise<void> | undefined;
   private last: Promise<void> = Promise.resolve();
   private isClosed = false;
+  /** Rises whenever the store is released. */
+  private releases = 0;
 
   constructor(
     private readonly store: Store | undefined,
@@ -69,6 +71,11 @@ export class Storage {
   /** Whether a later run will find what was stored. */
   get hasStore(): boolean {
     return this.store !== undefined && this.failure === undefined;
+  }
+
+  /** Whether other clients may have the store open. */
+  get isShared(): boolean {
+    return this.store?.claim !== undefined;
   }
 
   get isUsable(): boolean {
@@ -100,12 +107,15 @@ export class Storage {
   }
 
   /** Makes the store usable. `granted` is called when the cache is this client's to write. */
-  open(granted: () => void): void {
+  open(granted: (hasClaim: () => boolean) => void): void {
+    const { releases } = this;
+    const hasClaim = (): boolean => this.isUsable && this.releases === releases;
+
     this.isClosed = false;
     this.last = this.last.then(() => {
-      if (!this.isUsable) return;
-      if (this.store?.claim === undefined) granted();
-      else this.store.claim(granted);
+      if (!hasClaim()) return;
+      if (this.store?.claim === undefined) granted(hasClaim);
+      else this.store.claim(() => granted(hasClaim));
     });
   }
 
@@ -128,6 +138,7 @@ export class Storage {
   private end(finish: () => Promise<void> | undefined): Promise<void> {
     this.isClosed = true;
     this.writesCache = false;
+    this.releases += 1;
 
     const finished = this.last.then(finish);
     this.last = finished.catch(() => {});
