@@ -324,7 +324,7 @@ export class Link {
   }
 
   private watch(every: number): void {
-    this.later("watch", every, () => {
+    this.later("watch", Math.min(every, this.heardAt + every - this.host.now()), () => {
       if (this.host.now() - this.heardAt < every) return this.watch(every);
       this.tell({ ping: {} });
       const asked = this.host.now();
