@@ -128,7 +128,10 @@ impl Chat {
         let all_done = async move {
             for pending in started {
                 match chat.wait_for_reply(pending).await {
-                    Ok(_) | Err(Error::Rejected(Reject::ConversationNotFound)) => {}
+                    Ok(_)
+                    | Err(Error::Rejected(
+                        Reject::ConversationNotFound | Reject::MessageNotFound { .. },
+                    )) => {}
                     Err(error) => return Err(request_error(error)),
                 }
             }

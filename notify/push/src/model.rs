@@ -6,6 +6,7 @@ use proto::{
     im::{ConversationId, Sequence, UserId},
     time::LogTime,
 };
+use state_chat::ThreadCursor;
 use state_machine::push::{Kind, Target, TargetId};
 
 use crate::{address, unread::Badge};
@@ -80,6 +81,8 @@ pub(crate) enum Subject {
 pub(crate) struct UnreadMessage {
     pub(crate) conversation: ConversationId,
     pub(crate) seq: Sequence,
+    /// The root of its thread, if it is a reply.
+    pub(crate) thread: Option<Sequence>,
     /// How often it was edited.
     pub(crate) edits: u16,
     /// The user's cursor.
@@ -133,8 +136,8 @@ pub(crate) struct ReadState {
     /// Messages up to here are read, trimmed or hidden with the conversation. `None` if the user
     /// is not in it.
     pub(crate) done_up_to: Option<Sequence>,
-    /// The newest reply of each thread that the user has read to its end.
-    pub(crate) read_replies: Vec<Sequence>,
+    /// The user's cursors in its threads, by root.
+    pub(crate) threads: Vec<(Sequence, ThreadCursor)>,
     pub(crate) unread: u64,
 }
 

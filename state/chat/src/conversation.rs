@@ -19,12 +19,7 @@ use proto::{
     level::Level,
 };
 
-use crate::{
-    actor::VerifiedActor,
-    check, key,
-    thread::{OpenThread, cursor},
-    tx::Tx,
-};
+use crate::{actor::VerifiedActor, check, key, thread::OpenThread, thread_cursor, tx::Tx};
 
 /// A conversation with one participant's part in it.
 struct Participation<'a> {
@@ -49,6 +44,11 @@ impl<'a> Participation<'a> {
     }
 }
 
+/// The first message a participant can see.
+pub(crate) fn first_visible(head: &Head, member: &Member, own: &UserConversation) -> Sequence {
+    head.first.max(member.visible_from).max(own.cleared.next())
+}
+
 /// Does what a user asks about a conversation of its.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
@@ -70,18 +70,18 @@ pub(crate) fn act(
         }
         ConversationAction::ReadThread { root, seq } => {
             let thread = part.thread(tx, *root)?;
-            cursor::update(tx, &thread, user, |cursor| cursor.read = cursor.read.max(*seq));
+            thread_cursor::update(tx, &thread, user, |cursor| cursor.read = cursor.read.max(*seq));
             Ok(Reply::Done)
         }
         ConversationAction::FollowThread { root, on } => {
             let thread = part.thread(tx, *root)?;
-            cursor::update(tx, &thread, user, |cursor| cursor.following = *on);
+            thread_cursor::update(tx, &thread, user, |cursor| cursor.following = *on);
             Ok(Reply::Done)
         }
     }
 }
 
-/// Moves the user's delivery cursors, skipping conversations that the user is not in.
+/// Moves the user's delivery cursors, skipping unknown conversations and messages.
 pub(crate) fn delivered_many(
     tx: &mut Tx<'_>,
     asker: &VerifiedActor,
@@ -90,7 +90,8 @@ pub(crate) fn delivered_many(
     let user = asker.user()?;
     check::within(Part::List, cursors.len(), PAGE_MAX)?;
     for (conversation, seq) in cursors {
-        if let Some(part) = Participation::read(tx, user, conversation) {
+        let part = Participation::read(tx, user, conversation);
+        if let Some(part) = part.filter(|part| *seq <= part.head.head) {
             delivered(tx, part, *seq)?;
         }
     }
@@ -202,7 +203,7 @@ pub(crate) fn count_pinned(tx: &mut Tx<'_>, user: &UserId, before: bool, after: 
 
 fn keep(tx: &mut Tx<'_>, part: &Participation<'_>, own: &UserConversation) {
     if own.cleared > part.own.cleared {
-        cursor::schedule_cleanup(tx, part.user, part.conversation);
+        thread_cursor::schedule_cleanup(tx, part.user, part.conversation);
     }
     tx.put(key::own(part.user, part.conversation), own);
     tx.changed(part.user, Entity::Conversation(part.conversation.clone()));

@@ -54,19 +54,18 @@ pub(crate) fn unschedule(tx: &mut Tx<'_>, due: LogTime, task: &ExpiryTask) {
 
 /// When something is due next.
 pub(crate) fn next_due(view: &dyn View) -> Option<LogTime> {
-    let mut first = None;
-    let prefix = Key::of(table::WHEEL).bytes();
-    view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
-        first = Rest::of(key, &prefix).number().map(LogTime);
-        ScanControl::Stop
-    });
-    let mut oldest = None;
-    let prefix = Key::of(table::DONE).bytes();
-    view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
-        oldest = Rest::of(key, &prefix).number().map(idempotency::forgotten_at);
-        ScanControl::Stop
-    });
-    first.into_iter().chain(oldest).min()
+    let first_time = |table| {
+        let mut first = None;
+        let prefix = Key::of(table).bytes();
+        view.scan_prefix(&prefix, Direction::Up, &mut |key, _| {
+            first = Rest::of(key, &prefix).number();
+            ScanControl::Stop
+        });
+        first
+    };
+
+    let tasks = [table::WHEEL, table::SCHEDULE_WHEEL].into_iter().filter_map(first_time);
+    tasks.map(LogTime).chain(first_time(table::DONE).map(idempotency::forgotten_at)).min()
 }
 
 /// Schedules the next trim of a conversation with limited retention, unless one is scheduled. The

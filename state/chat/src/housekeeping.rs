@@ -17,7 +17,7 @@ use crate::{
     expiry::{ExpiryTask, reschedule_trim, schedule, unschedule},
     group, idempotency,
     key::{self, Key, Rest, table},
-    live_chat_lease, message_edit, relation, scheduled, thread,
+    live_chat_lease, message_edit, relation, scheduled, thread, thread_cursor,
     tx::{self, Tx},
 };
 
@@ -25,8 +25,18 @@ use crate::{
 pub(crate) fn expire(tx: &mut Tx<'_>, asker: &VerifiedActor, rows: u32) -> Result<Reply, Reject> {
     asker.backend_only()?;
     let budget = usize::try_from(rows).unwrap_or(EXPIRE_ROWS_MAX).clamp(1, EXPIRE_ROWS_MAX);
+
+    // Scheduled messages go first, but leave half of the budget to the rest.
+    let mut left = budget - run_due(tx, table::SCHEDULE_WHEEL, budget.div_ceil(2));
+    left -= run_due(tx, table::WHEEL, left);
+    left = left.saturating_sub(idempotency::forget(tx, left));
+    Ok(Reply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
+}
+
+/// Works on the due tasks of a wheel; returns how much of the budget that took.
+fn run_due(tx: &mut Tx<'_>, wheel: u8, budget: usize) -> usize {
     let mut left = budget;
-    for (due, task) in due_tasks(tx, budget) {
+    for (due, task) in due_tasks(tx, wheel, budget) {
         if left == 0 {
             break;
         }
@@ -36,13 +46,12 @@ pub(crate) fn expire(tx: &mut Tx<'_>, asker: &VerifiedActor, rows: u32) -> Resul
         }
         left = left.saturating_sub(used.max(1));
     }
-    left = left.saturating_sub(idempotency::forget(tx, left));
-    Ok(Reply::Expired { rows: u32::try_from(budget - left).unwrap_or(u32::MAX) })
+    budget - left
 }
 
-fn due_tasks(tx: &Tx<'_>, limit: usize) -> Vec<(LogTime, ExpiryTask)> {
-    let prefix = Key::of(table::WHEEL).bytes();
-    let end = Key::of(table::WHEEL).number(tx.at.0.saturating_add(1)).bytes();
+fn due_tasks(tx: &Tx<'_>, wheel: u8, limit: usize) -> Vec<(LogTime, ExpiryTask)> {
+    let prefix = Key::of(wheel).bytes();
+    let end = Key::of(wheel).number(tx.at.0.saturating_add(1)).bytes();
     let mut tasks = Vec::new();
     tx.scan(&prefix, &end, Direction::Up, &mut |key, _| {
         let mut rest = Rest::of(key, &prefix);
@@ -82,15 +91,12 @@ fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
             (3, true)
         }
         ExpiryTask::ForgetThread { conversation, root } => {
-            thread::cursor::forget_thread(tx, conversation, *root, budget)
+            thread_cursor::forget_thread(tx, conversation, *root, budget)
         }
         ExpiryTask::ThreadCursors { user, conversation } => {
-            thread::cursor::forget_unseen(tx, user, conversation, budget)
+            thread_cursor::forget_unseen(tx, user, conversation, budget)
         }
-        ExpiryTask::Scheduled { user, key } => {
-            scheduled::on_due(tx, user, *key);
-            (scheduled::ROWS_EACH, true)
-        }
+        ExpiryTask::Scheduled { user, key } => (scheduled::on_due(tx, user, *key), true),
     }
 }
 

@@ -23,10 +23,8 @@ use proto::{
 };
 
 use crate::{
-    expiry::ExpiryTask,
-    idempotency::CompletedRequest,
-    live_chat_lease::LeaseCount,
-    thread::{Thread, cursor::ThreadCursor},
+    expiry::ExpiryTask, idempotency::CompletedRequest, live_chat_lease::LeaseCount, thread::Thread,
+    thread_cursor::ThreadCursor,
 };
 
 /// All attributes of a group: there are few.
@@ -83,6 +81,7 @@ pub(crate) mod table {
     pub(crate) const THREAD_CURSOR_AGE: u8 = b'o';
     pub(crate) const THREAD_CURSOR_COUNT: u8 = b'K';
     pub(crate) const SCHEDULED: u8 = b'Z';
+    pub(crate) const SCHEDULE_WHEEL: u8 = b'J';
     pub(crate) const SENT_LATER: u8 = b'y';
     pub(crate) const PEER_MOVED: u8 = b'P';
     pub(crate) const PROFILE_CHANGED: u8 = b'N';
@@ -420,9 +419,11 @@ pub(crate) fn profile_changed(user: &UserId) -> Row<LogTime> {
     Key::of(table::PROFILE_CHANGED).user(user).row()
 }
 
-/// Work that is due at a time.
+/// Work that is due at a time. Scheduled messages are filed apart, so as not to wait for purges.
 pub(crate) fn expiry_task(due: LogTime, task: &ExpiryTask) -> Row<()> {
-    Key::of(table::WHEEL).number(due.0).raw(&crate::tx::encode(task)).row()
+    let is_send = matches!(task, ExpiryTask::Scheduled { .. });
+    let wheel = if is_send { table::SCHEDULE_WHEEL } else { table::WHEEL };
+    Key::of(wheel).number(due.0).raw(&crate::tx::encode(task)).row()
 }
 
 /// What is left of a key after a prefix.

@@ -77,7 +77,8 @@
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
 //! `group` and its modules; `message` sending; `import` history; `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings;
-//! `conversation` cursors and settings; `thread` replies and their cursors; `scheduled` late sends;
+//! `conversation` cursors and settings; `thread` replies; `thread_cursor` who has read and
+//! follows them; `scheduled` messages that are sent later;
 //! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
 //! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
 //! `key`, `tx` rows; `invariant` consistency checks.
@@ -110,6 +111,7 @@ mod relation;
 mod scheduled;
 mod session;
 mod thread;
+mod thread_cursor;
 mod tx;
 
 use alloc::vec::Vec;
@@ -137,7 +139,7 @@ pub use crate::{
             source::{ConversationExtent, MessageWrite},
         },
     },
-    thread::cursor::ThreadCursor,
+    thread_cursor::ThreadCursor,
 };
 
 /// [`apply_at_level`] with the rules of [`Level::MAX`].

@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 use crate::{
     ThreadCursor, Unread,
     key::{self, Key, Rest, table},
-    query, thread, tx,
+    query, thread_cursor, tx,
 };
 
 /// Chat's rows. Its methods panic when a row is damaged.
@@ -136,13 +136,7 @@ impl ChatRows<'_> {
         user: &UserId,
         conversation: &ConversationId,
     ) -> Vec<(Sequence, ThreadCursor)> {
-        thread::cursor::in_conversation(self.0, user, conversation)
-    }
-
-    /// The newest reply in a thread.
-    #[must_use]
-    pub fn last_reply(self, conversation: &ConversationId, root: Sequence) -> Option<Sequence> {
-        Some(tx::read(self.0, &key::thread(conversation, root))?.summary?.last_seq)
+        thread_cursor::in_conversation(self.0, user, conversation)
     }
 
     /// A user's part in a conversation.

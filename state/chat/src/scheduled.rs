@@ -21,6 +21,7 @@ use crate::{
     idempotency::{self, CompletedRequest},
     key::{self, table},
     message::{self, Timing},
+    thread_cursor,
     tx::{self, Tx},
 };
 
@@ -96,12 +97,16 @@ pub(crate) fn remove(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
 }
 
 /// Sends a message whose time has come, or drops one whose refusal was listed for long enough.
-pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
-    let Some(scheduled) = tx.read(&key::scheduled(user, key)) else { return };
-    if scheduled.failure.is_some() {
-        return remove(tx, user, key);
-    }
+/// Returns about how many rows that took.
+pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> usize {
+    let waiting = tx.read(&key::scheduled(user, key)).filter(|it| it.failure.is_none());
+    let Some(scheduled) = waiting else {
+        remove(tx, user, key);
+        return ROWS_EACH;
+    };
 
+    // In a thread, each who is mentioned gets a cursor.
+    let rows = ROWS_EACH + thread_cursor::ROWS_EACH * scheduled.send.options.mentions.users.len();
     let sent = tx.attempt(|tx| {
         let sender = VerifiedActor::scheduler(tx, user, scheduled.by_backend)?;
         message::send(tx, &sender, &scheduled.send, Timing::Scheduled)
@@ -110,6 +115,7 @@ pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) {
         Ok(_) => remove(tx, user, key),
         Err(reject) => store(tx, user, &ScheduledMessage { failure: Some(reject), ..scheduled }),
     }
+    rows
 }
 
 /// The keys of a user's scheduled messages.

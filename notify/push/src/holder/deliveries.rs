@@ -266,8 +266,8 @@ impl Holder {
             single => std::slice::from_ref(single),
         };
         let message = match candidate.subject {
-            Subject::Message(UnreadMessage { class, edits, .. }) => {
-                Some(ShownMessage { class, edits, count: 0, staleness: None })
+            Subject::Message(UnreadMessage { class, thread, edits, .. }) => {
+                Some(ShownMessage { class, thread, edits, count: 0, staleness: None })
             }
             _ => None,
         };

@@ -73,7 +73,8 @@ impl Holder {
         if let Some(sender) = &message.sender {
             // Sending counts as reading, which can only lower the badge.
             self.on_read(&conversation, sender, message.seq, now);
-            if self.badges.of_user(sender).any(|badge| badge.count != Some(0)) {
+            let has_badge = self.badges.of_user(sender).any(|badge| badge.count != Some(0));
+            if has_badge || message.options.thread.is_some() {
                 self.review_member(conversation.clone(), sender.clone(), now);
             }
         }
@@ -103,6 +104,8 @@ impl Holder {
     ) {
         let topic = Topic::Conversation(conversation.clone());
         match message.body {
+            // A reply has revised a root that was gone before.
+            Body::Gone { at, .. } if message.thread.as_ref().is_some_and(|it| it.last_at > at) => {}
             Body::Gone { .. } => {
                 if self.shown.has_message(&topic, message.seq) {
                     self.add(Work::Recall(conversation.clone(), message.seq), now);

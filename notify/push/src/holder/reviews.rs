@@ -91,11 +91,16 @@ impl Holder {
         let withdrawal = Some(Subject::Withdrawal(topic, seq));
         let Some(read) = state.done_up_to else { return withdrawal };
         // An invitation has no sequence. The member's first receipt withdraws it.
-        if (seq > Sequence(0) && seq <= read) || state.read_replies.contains(&seq) {
+        if seq > Sequence(0) && seq <= read {
             return withdrawal;
         }
 
         let message = message?;
+        let cursor = state.threads.iter().find(|(root, _)| message.thread == Some(*root));
+        if cursor.is_some_and(|(_, cursor)| seq <= cursor.read) {
+            return withdrawal;
+        }
+
         // A higher count comes with the push of the newer message.
         let counts_too_many = u64::from(message.count) > state.unread.max(1);
         match message.staleness {
@@ -104,6 +109,7 @@ impl Holder {
             Some(Staleness::Edited) | None => Some(Subject::Update(UnreadMessage {
                 conversation: state.id.clone(),
                 seq,
+                thread: message.thread,
                 edits: message.edits,
                 read,
                 class: message.class,

@@ -40,6 +40,8 @@ pub(super) struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ShownMessage {
     pub(super) class: Class,
+    /// The root of its thread, if it is a reply.
+    pub(super) thread: Option<Sequence>,
     /// The last edit that the holder knows of.
     pub(super) edits: u16,
     /// The unread messages that it stands for; 0 until it is composed.

@@ -17,6 +17,7 @@ const MESSAGES_MAX: usize = 1_000;
 #[derive(Clone, Debug)]
 pub(super) struct Item {
     pub(super) seq: Sequence,
+    pub(super) thread: Option<Sequence>,
     pub(super) edits: u16,
     pub(super) at: LogTime,
     pub(super) sender: UserId,
@@ -63,7 +64,7 @@ impl Digest {
         for message in messages.take_while(|message| message.at >= since) {
             digest.messages += 1;
             let Some(item) = Item::of(&message) else { continue };
-            let thread = message.options.thread;
+            let thread = item.thread;
             match thread {
                 Some(root) => {
                     digest.replies.entry(root).or_insert_with(|| item.clone());
@@ -119,6 +120,7 @@ impl Item {
     fn of(message: &Message) -> Option<Self> {
         let sender = message.sender.clone().filter(|_| is_pushed(message))?;
         let is_silent = message.options.priority == Priority::Low;
-        Some(Self { seq: message.seq, edits: message.edits, at: message.at, sender, is_silent })
+        let Message { seq, edits, at, .. } = *message;
+        Some(Self { seq, thread: message.options.thread, edits, at, sender, is_silent })
     }
 }

@@ -1,7 +1,6 @@
 //! Reads what devices should show after a change that is no news.
 
 use proto::im::{ConversationId, Sequence, UserId};
-use state_chat::ThreadCursor;
 use state_machine::push::{self, Target};
 
 use super::Pass;
@@ -74,15 +73,8 @@ impl Pass<'_> {
         let chat = self.chat();
         let hidden = chat.own(user, conversation).and_then(|own| own.hidden).unwrap_or(Sequence(0));
         let rows = chat.head(conversation).zip(chat.member(conversation, user));
-        let read_to_end = |(root, cursor): (Sequence, ThreadCursor)| {
-            chat.last_reply(conversation, root).filter(|last| *last <= cursor.read)
-        };
         ReadState {
-            read_replies: chat
-                .thread_cursors(user, conversation)
-                .into_iter()
-                .filter_map(read_to_end)
-                .collect(),
+            threads: chat.thread_cursors(user, conversation),
             id: conversation.clone(),
             done_up_to: rows
                 .map(|(head, member)| member.read.max(head.first.previous()).max(hidden)),

@@ -57,10 +57,11 @@ impl Recipient<'_> {
         if !breaks_mute && self.is_muted(conversation) {
             return Err(Skip::Muted);
         }
-        let Item { seq, edits, is_silent, .. } = *item;
+        let Item { seq, thread, edits, is_silent, .. } = *item;
         Ok(Subject::Message(UnreadMessage {
             conversation: conversation.clone(),
             seq,
+            thread,
             edits,
             read: member.read,
             class,

@@ -5,13 +5,16 @@ use std::time::Duration;
 use im_server::ConnectedDevice;
 use proto::{
     im::{
-        Action, GroupKind, MessageOptions, Sequence,
+        Action, Actor, ClientKey, Command, Content, GroupKind, MessageOptions, Sequence,
         command::{self, ConversationAction, GroupAction, MessageAction, RelationAction},
         message::{Mentions, Priority, RemovalReason},
     },
     time::LogTime,
 };
-use state_machine::push::{Kind, SettingsChange};
+use state_machine::{
+    chat::Chat,
+    push::{Kind, SettingsChange},
+};
 
 use super::world::{World, user};
 
@@ -53,6 +56,70 @@ fn messages_within_the_delay_are_one_push_and_every_later_one_sounds() {
     world.send("ada", PRIVATE, "three");
     assert_eq!(world.pass(5), ["alert Message three"]);
     assert_eq!(world.accepted[0].collapse, first.collapse);
+}
+
+#[test]
+fn a_reply_is_pushed_to_followers_and_withdrawn_when_its_thread_is_read() {
+    let mut world = with_group(GroupKind::Meeting);
+    world.send("ada", TEAM, "root");
+    world.read_all("bob", TEAM);
+    let root = Sequence(1);
+    let reply = MessageOptions { thread: Some(root), ..MessageOptions::default() };
+    world.send_with("ada", TEAM, "unheard", reply.clone());
+    assert_eq!(world.pass(5), NONE);
+
+    world.change("bob", TEAM, ConversationAction::FollowThread { root, on: true });
+    world.send_with("ada", TEAM, "heard", reply);
+    assert_eq!(world.pass(5), ["alert Message heard"]);
+
+    world.change("bob", TEAM, ConversationAction::ReadThread { root, seq: Sequence(3) });
+    assert_eq!(world.pass(5), ["withdraw"]);
+}
+
+#[test]
+fn answering_a_reply_withdraws_its_notification() {
+    let mut world = World::new();
+    world.send("bob", PRIVATE, "root");
+    let reply = MessageOptions { thread: Some(Sequence(1)), ..MessageOptions::default() };
+    world.send_with("ada", PRIVATE, "question", reply.clone());
+    assert_eq!(world.pass(5), ["alert Message question"]);
+
+    world.send_with("bob", PRIVATE, "answer", reply);
+    assert_eq!(world.pass(5), ["withdraw"]);
+}
+
+#[test]
+fn a_reply_does_not_repeat_the_recall_of_its_root() {
+    let mut world = World::new();
+    let thread = Some(Sequence(1));
+    let reply = MessageOptions { thread, no_push: true, ..MessageOptions::default() };
+    world.send("ada", PRIVATE, "root");
+    world.send_with("ada", PRIVATE, "first", reply.clone());
+    assert_eq!(world.pass(5), ["alert Message root"]);
+    let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
+    let conversation = PRIVATE.parse().unwrap();
+    world.act("ada", Action::Message { conversation, seq: Sequence(1), action });
+    assert_ne!(world.pass(5), NONE);
+
+    world.send_with("ada", PRIVATE, "second", reply);
+    assert_eq!(world.pass(5), NONE);
+}
+
+#[test]
+fn a_scheduled_message_does_not_hide_the_one_before_it_from_its_sender() {
+    let mut world = World::new();
+    world.send("ada", PRIVATE, "unread");
+    let send = Box::new(command::Send {
+        conversation: PRIVATE.parse().unwrap(),
+        key: ClientKey([9; 16]),
+        content: Content::Text { text: "scheduled".into() },
+        options: MessageOptions::default(),
+    });
+    world.act("bob", Action::Schedule { send, at: LogTime(1) });
+    let actor = Actor::Backend { user: None };
+    world.apply::<Chat>(&Command { actor, action: Action::Expire { rows: 100 } });
+
+    assert_eq!(world.pass(5), ["alert Message unread"]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ use proto::{
 };
 
 use super::{GroupContext, Rank, info};
-use crate::{check, conversation, key, message, thread, tx::Tx};
+use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
 
 /// How many of those who were removed are named in the conversation.
 const NAMED_MAX: usize = 20;
@@ -95,7 +95,7 @@ pub(crate) fn remove_rows(tx: &mut Tx<'_>, group: &GroupId, user: &UserId) {
         counts.conversations -= 1;
         counts.groups -= 1;
     });
-    thread::cursor::schedule_cleanup(tx, user, &conversation);
+    thread_cursor::schedule_cleanup(tx, user, &conversation);
     tx.changed(user, Entity::Conversation(conversation));
 }
 

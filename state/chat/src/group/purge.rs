@@ -15,7 +15,7 @@ use crate::{
     actor::VerifiedActor,
     conversation,
     key::{self, Rest, table},
-    relation, scheduled, thread,
+    relation, scheduled, thread_cursor,
     tx::{self, Tx},
 };
 
@@ -143,7 +143,7 @@ fn end_conversation(
     let Some(id) = conversation.group() else {
         conversation::count_pinned(tx, user, own.settings.pinned, false);
         tx.remove(key::own(user, conversation));
-        thread::cursor::schedule_cleanup(tx, user, conversation);
+        thread_cursor::schedule_cleanup(tx, user, conversation);
         tx.count(user, |counts| counts.conversations -= 1);
         return;
     };

@@ -113,7 +113,8 @@ fn hold(rule: Rule, holds: bool, key: impl FnOnce() -> Vec<u8>) -> Result<(), Vi
 /// The tasks that wait for housekeeping, with their times.
 fn tasks(view: &dyn View) -> Vec<(LogTime, ExpiryTask)> {
     let task = |rest: &mut Rest<'_>| Some((LogTime(rest.number()?), tx::decode(rest.raw())));
-    tx::keys(view, &Key::of(table::WHEEL).bytes(), usize::MAX, task)
+    let in_wheel = |wheel| tx::keys(view, &Key::of(wheel).bytes(), usize::MAX, task);
+    [table::WHEEL, table::SCHEDULE_WHEEL].into_iter().flat_map(in_wheel).collect()
 }
 
 /// Every row of a table; a key that cannot be read is a broken invariant.

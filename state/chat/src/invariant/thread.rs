@@ -11,7 +11,8 @@ use super::{Rule, Violation, all, hold, tasks};
 use crate::{
     expiry::ExpiryTask,
     key::{self, Key, Rest, table},
-    thread::{self, Thread, cursor::ThreadCursor},
+    thread::{self, Thread},
+    thread_cursor::ThreadCursor,
     tx,
 };
 

@@ -1,6 +1,7 @@
 //! Conversation queries: a user's list, unread counts and mentions.
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
+use core::ops::Range;
 
 use proto::{
     im::{
@@ -15,6 +16,7 @@ use proto::{
 
 use super::{Reader, details, thread::VisibleThreads};
 use crate::{
+    conversation::first_visible,
     key::{self, Key, Rest, table},
     tx,
 };
@@ -93,8 +95,9 @@ fn unread(
         return 0;
     }
     let from = member.read.next().max(head.first);
-    let gone = sequences(reader, Key::of(table::GONE).conversation(conversation), from);
-    let exempt = exempt(reader, user, conversation, from).into_iter().filter(|seq| {
+    let unread = from..head.head.next();
+    let gone = sequences(reader, Key::of(table::GONE).conversation(conversation), unread.clone());
+    let exempt = exempt(reader, user, conversation, unread).into_iter().filter(|seq| {
         let message: Option<Message> = reader.read(&key::message(conversation, *seq));
         message.is_some_and(|message| message.may_count() && !gone.contains(seq))
     });
@@ -102,28 +105,32 @@ fn unread(
     counted.saturating_sub(u64::try_from(lost).unwrap_or(u64::MAX))
 }
 
-/// Messages from one on that are not unread for this user alone: hidden ones, and its own that
+/// Messages in a range that are not unread for this user alone: hidden ones, and its own that
 /// were scheduled.
 pub(super) fn exempt(
     reader: &Reader<'_>,
     user: &UserId,
     conversation: &ConversationId,
-    from: Sequence,
+    range: Range<Sequence>,
 ) -> BTreeSet<Sequence> {
     let hidden = Key::of(table::HIDDEN).user(user).conversation(conversation);
     let own = Key::of(table::SENT_LATER).conversation(conversation).user(user);
-    let mut exempt = sequences(reader, hidden, from);
-    exempt.extend(sequences(reader, own, from));
+    let mut exempt = sequences(reader, hidden, range.clone());
+    exempt.extend(sequences(reader, own, range));
     exempt
 }
 
-/// Places of messages, from one on, that stand at the end of rows with a prefix.
-pub(super) fn sequences(reader: &Reader<'_>, rows: Key, from: Sequence) -> BTreeSet<Sequence> {
+/// Places of messages, in a range, that stand at the end of rows with a prefix.
+pub(super) fn sequences(
+    reader: &Reader<'_>,
+    rows: Key,
+    range: Range<Sequence>,
+) -> BTreeSet<Sequence> {
     let prefix = rows.bytes();
-    let mut start = prefix.clone();
-    start.extend(from.0.to_be_bytes());
+    let [start, end] =
+        [range.start, range.end].map(|seq| [&prefix[..], &seq.0.to_be_bytes()].concat());
     let mut found = BTreeSet::new();
-    reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, _| {
+    reader.view.scan(&start, &end, Direction::Up, &mut |key, _| {
         found.extend(Rest::of(key, &prefix).number().map(Sequence));
         ScanControl::Continue
     });
@@ -133,11 +140,6 @@ pub(super) fn sequences(reader: &Reader<'_>, rows: Key, from: Sequence) -> BTree
 /// Whether a conversation is in its user's list.
 fn is_listed(head: &Head, own: &UserConversation) -> bool {
     own.hidden.is_none_or(|hidden| head.head > hidden)
-}
-
-/// The first message a participant can see.
-pub(crate) fn first_visible(head: &Head, member: &Member, own: &UserConversation) -> Sequence {
-    head.first.max(member.visible_from).max(own.cleared.next())
 }
 
 /// A conversation as one user sees it, if it is in it.

@@ -13,8 +13,9 @@ use proto::{
     store::{Direction, ScanControl, after_prefix},
 };
 
-use super::{Reader, conversation::first_visible, details};
+use super::{Reader, details};
 use crate::{
+    conversation::first_visible,
     key::{self, Key, Rest, table},
     tx,
 };

@@ -1,7 +1,7 @@
 //! Thread queries: one thread, lists of them, and unread replies.
 
-use alloc::{boxed::Box, vec::Vec};
-use core::cell::OnceCell;
+use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
+use core::cell::RefCell;
 
 use proto::{
     im::{
@@ -15,15 +15,14 @@ use proto::{
 
 use super::{
     Reader,
-    conversation::{exempt, first_visible, sequences},
+    conversation::{exempt, sequences},
     details,
 };
 use crate::{
+    conversation::first_visible,
     key::{self, Rest, table},
-    thread::{
-        self, Thread,
-        cursor::{self, ThreadCursor},
-    },
+    thread::{self, Thread},
+    thread_cursor::{self, ThreadCursor},
     tx,
 };
 
@@ -72,11 +71,19 @@ fn followed(
         .collect();
     places.sort_by(|a, b| b.cmp(a));
 
-    let with_view = |(place, root): (ThreadListCursor, Sequence)| {
-        let view = VisibleThreads::read(reader, user, &place.conversation).ok()?.view(root).ok()?;
-        Some((place, view))
-    };
-    places.into_iter().filter_map(with_view).take(limit).collect()
+    let mut conversations = BTreeMap::new();
+    let mut rows = Vec::new();
+    for (place, root) in &places {
+        let id = &place.conversation;
+        let threads =
+            conversations.entry(id).or_insert_with(|| VisibleThreads::read(reader, user, id).ok());
+        let view = threads.as_ref().and_then(|threads| threads.view(*root).ok());
+        rows.extend(view.map(|view| (place.clone(), view)));
+        if rows.len() == limit {
+            break;
+        }
+    }
+    rows
 }
 
 /// `None` before the first reply: such a thread is in no list.
@@ -92,8 +99,16 @@ pub(super) struct VisibleThreads<'a> {
     conversation: &'a ConversationId,
     /// The first message that the user can see.
     first: Sequence,
-    /// Root and sequence number of the counted replies that are [`exempt`], once they are needed.
-    exempt: OnceCell<Vec<(Sequence, Sequence)>>,
+    exempt: RefCell<ExemptReplies>,
+}
+
+/// The counted replies that are [`exempt`]. A user may have hidden many messages, so each is read
+/// once for all threads, and only if it follows an unread reply.
+struct ExemptReplies {
+    /// They are known from here on.
+    from: Sequence,
+    /// Their sequence numbers, by root.
+    by_root: BTreeMap<Sequence, Vec<Sequence>>,
 }
 
 impl<'a> VisibleThreads<'a> {
@@ -103,7 +118,8 @@ impl<'a> VisibleThreads<'a> {
         conversation: &'a ConversationId,
         first: Sequence,
     ) -> Self {
-        Self { reader, user, conversation, first, exempt: OnceCell::new() }
+        let exempt = ExemptReplies { from: Sequence(u64::MAX), by_root: BTreeMap::new() };
+        Self { reader, user, conversation, first, exempt: RefCell::new(exempt) }
     }
 
     pub(super) fn read(
@@ -156,7 +172,8 @@ impl<'a> VisibleThreads<'a> {
 
     /// Unread replies in all threads that the user follows.
     pub(super) fn followed_unread(&self) -> u64 {
-        let cursors = cursor::in_conversation(self.reader.view, self.user, self.conversation);
+        let cursors =
+            thread_cursor::in_conversation(self.reader.view, self.user, self.conversation);
         let followed = cursors.into_iter().filter(|(_, cursor)| cursor.following);
         let unread = followed.filter_map(|(root, cursor)| {
             let thread = self.reader.read(&key::thread(self.conversation, root))?;
@@ -194,31 +211,45 @@ impl<'a> VisibleThreads<'a> {
             return 0;
         }
 
+        let prefix = key::in_thread(table::REPLY, self.conversation, root).bytes();
         let start = key::reply(self.conversation, root, from).into_bytes();
-        let end = after_prefix(&key::in_thread(table::REPLY, self.conversation, root).bytes());
-        let mut counted_before = thread.counted;
-        self.reader.view.scan(&start, &end, Direction::Up, &mut |_, counted| {
-            counted_before = tx::decode(counted);
-            ScanControl::Stop
-        });
+        let mut first_unread: Option<(Sequence, u64)> = None;
+        self.reader.view.scan(
+            &start,
+            &after_prefix(&prefix),
+            Direction::Up,
+            &mut |key, counted| {
+                first_unread =
+                    Rest::of(key, &prefix).sequence().map(|seq| (seq, tx::decode(counted)));
+                ScanControl::Stop
+            },
+        );
+        let Some((from, counted_before)) = first_unread else { return 0 };
 
         let gone = key::in_thread(table::REPLY_GONE, self.conversation, root);
-        let gone = sequences(self.reader, gone, from).len();
-        let exempt = self.exempt.get_or_init(|| self.exempt_replies());
-        let exempt = exempt.iter().filter(|(of, seq)| *of == root && *seq >= from).count();
-        let lost = u64::try_from(gone + exempt).unwrap_or(u64::MAX);
+        let lost = sequences(self.reader, gone, from..Sequence(u64::MAX)).len()
+            + self.count_exempt(root, from);
+        let lost = u64::try_from(lost).unwrap_or(u64::MAX);
         thread.counted.saturating_sub(counted_before).saturating_sub(lost)
     }
 
-    fn exempt_replies(&self) -> Vec<(Sequence, Sequence)> {
-        let counted_reply = |seq| {
-            let message = self.reader.read(&key::message(self.conversation, seq))?;
-            let counts = !message.options.no_unread && matches!(message.body, Body::Content(_));
-            Some((message.options.thread.filter(|_| counts)?, seq))
-        };
-        exempt(self.reader, self.user, self.conversation, self.first)
-            .into_iter()
-            .filter_map(counted_reply)
-            .collect()
+    fn count_exempt(&self, root: Sequence, from: Sequence) -> usize {
+        let mut known = self.exempt.borrow_mut();
+        if from < known.from {
+            for seq in exempt(self.reader, self.user, self.conversation, from..known.from) {
+                if let Some(root) = self.counting_thread(seq) {
+                    known.by_root.entry(root).or_default().push(seq);
+                }
+            }
+            known.from = from;
+        }
+        known.by_root.get(&root).into_iter().flatten().filter(|seq| **seq >= from).count()
+    }
+
+    /// The root of the thread in which a message counts as unread.
+    fn counting_thread(&self, seq: Sequence) -> Option<Sequence> {
+        let message = self.reader.read(&key::message(self.conversation, seq))?;
+        let counts = !message.options.no_unread && matches!(message.body, Body::Content(_));
+        message.options.thread.filter(|_| counts)
     }
 }

@@ -5,15 +5,17 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Answer, Body, ConversationId, MessageOptions, QueryKind, Reject, Reply,
-        command::{AccountAction, RelationAction, ScheduledMessage, Send},
+        Action, Answer, Body, ConversationId, GroupKind, MessageOptions, QueryKind, Reject, Reply,
+        command::{AccountAction, GroupAction, RelationAction, ScheduledMessage, Send},
         limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
         reject::LimitKind,
     },
     time::LogTime,
 };
 
-use super::make::{START, World, between, by, key, of_group, text, user};
+use super::make::{
+    BACKEND, START, World, between, by, key, new_group, of_group, text, user, users,
+};
 use crate::key::table;
 
 const NOON: LogTime = LogTime(START.0 + 60_000);
@@ -121,6 +123,21 @@ fn a_wrong_address_a_far_time_and_a_full_list_are_refused_at_once() {
     let full = Reject::TooMany { what: LimitKind::Scheduled, limit: limit.into() };
     assert_eq!(schedule(&mut world, message(limit, "x"), NOON), Err(full));
     assert_eq!(schedule(&mut world, message(0, "replaced"), NOON), Ok(Reply::Done));
+}
+
+#[test]
+fn it_does_not_wait_for_a_purge_that_began_earlier() {
+    let mut world = World::of(["ada", "bob"]);
+    world.on_group("bob", "club", new_group(GroupKind::Public, users([]))).unwrap();
+    for _ in 0..30 {
+        world.say("bob", &of_group("club"), "x").unwrap();
+    }
+    world.on_group("bob", "club", GroupAction::Dismiss).unwrap();
+    schedule(&mut world, message(1, "punctual"), NOON).unwrap();
+
+    world.at = NOON;
+    world.act(BACKEND, Action::Expire { rows: 4 }).unwrap();
+    assert_eq!(world.unread("bob", &talk()), 1);
 }
 
 #[test]

@@ -8,7 +8,9 @@ use proto::{
     im::{
         Action, Answer, Body, ClientKey, Command, ConversationId, Event, GroupKind, Message,
         MessageOptions, QueryKind, Reject, Reply, Sequence,
-        command::{AccountAction, ConversationAction, GroupAction, MessageAction, Send},
+        command::{
+            AccountAction, ConversationAction, GroupAction, MessageAction, RelationAction, Send,
+        },
         group::GroupRules,
         limit::THREAD_CURSORS_MAX,
         message::{Mentions, RemovalReason},
@@ -140,6 +142,33 @@ fn a_mention_in_a_reply_makes_a_follower_and_an_unfollow_holds_until_the_next() 
 
     world.send_all("bob", &club, text("again"), options).unwrap();
     assert_eq!(followed(&world), [0, 3]);
+}
+
+#[test]
+fn a_mention_brings_neither_the_past_of_a_thread_nor_a_blocked_user() {
+    let (mut world, club, root) = club();
+    reply(&mut world, "ada", &club, root);
+    let mentions = Mentions { all: false, users: users(["cyd"]) };
+    let options = MessageOptions { mentions, ..in_thread(root) };
+    world.relate("cyd", "bob", RelationAction::Block).unwrap();
+
+    for (sender, unread) in [("bob", 0), ("ada", 1)] {
+        world.send_all(sender, &club, text("look"), options.clone()).unwrap();
+        assert_eq!(world.view("cyd", &club).thread_unread, unread);
+    }
+}
+
+#[test]
+fn a_hidden_reply_is_not_unread() {
+    let (mut world, club, first) = club();
+    let second = world.say("ada", &club, "second").unwrap();
+    let [one, _, three, _] =
+        [second, first, first, second].map(|root| reply(&mut world, "bob", &club, root));
+    let hide = ConversationAction::HideMessages { seqs: [one, three].into() };
+    world.on_conversation("ada", &club, hide).unwrap();
+
+    assert_eq!(world.view("ada", &club).thread_unread, 2);
+    assert!(threads(&world, "ada", None).iter().all(|thread| thread.unread == 1));
 }
 
 #[test]

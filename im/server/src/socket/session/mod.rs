@@ -4,7 +4,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
 use platform_http::rate_limit::SocketPermit;
-use proto::error::ErrorCode;
+use proto::{error::ErrorCode, level::Level};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -347,6 +347,10 @@ impl ChatConnection {
                 | Body::Search(_),
             ) => {
                 pulls.take(now, limits.pulls_per_second, limits.pulls_burst).map_err(limited)?;
+            }
+            // Below this level it costs a log entry for each conversation.
+            Some(Body::DeliveredMany(_)) if self.chat.shared.log.level() < Level::STORE => {
+                sends.take(now, limits.sends_per_second, limits.sends_burst).map_err(limited)?;
             }
             _ => {}
         }

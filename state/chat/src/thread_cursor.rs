@@ -15,16 +15,16 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{OpenThread, Thread, follows_by_default};
 use crate::{
+    conversation::first_visible,
     expiry::{self, ExpiryTask},
     key::{self, Key, Rest, table},
-    query::conversation::first_visible,
+    thread::{OpenThread, Thread, follows_by_default},
     tx::{self, Tx},
 };
 
-/// About how many rows the removal of one cursor touches.
-const ROWS_EACH: usize = 8;
+/// About how many rows it takes to create or remove one cursor.
+pub(crate) const ROWS_EACH: usize = 8;
 
 /// Where a user stands in a thread.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,31 +70,41 @@ pub(crate) fn update(
 }
 
 /// Moves the sender's cursor up to `read`, and has those follow whom the reply concerns.
-pub(super) fn on_reply(
+pub(crate) fn on_reply(
     tx: &mut Tx<'_>,
     open: &OpenThread<'_>,
     sender: &UserId,
     read: Sequence,
     mentions: &Mentions,
 ) {
-    let mut write_for_member = |user: &UserId, change: &dyn Fn(&mut ThreadCursor)| {
-        if tx.has(&key::own(user, open.conversation)) {
-            write(tx, open, user, change);
-        }
-    };
-
-    write_for_member(sender, &|cursor| {
-        cursor.read = cursor.read.max(read);
-        cursor.following = true;
-    });
-    for user in &mentions.users {
-        write_for_member(user, &|cursor| cursor.following = true);
+    let is_member = |tx: &Tx<'_>, user| tx.has(&key::own(user, open.conversation));
+    if is_member(tx, sender) {
+        write(tx, open, sender, |cursor| {
+            cursor.read = cursor.read.max(read);
+            cursor.following = true;
+        });
     }
 
-    // This gives a cursor to who follows by default, and leaves alone who has unfollowed.
+    for user in &mentions.users {
+        if !is_member(tx, user) || tx.has(&key::block(user, sender)) {
+            continue;
+        }
+        // Who is called into a thread need not read its past.
+        let is_new = !tx.has(&key::thread_cursor(user, open.conversation, open.root));
+        let past = open.last_reply().filter(|_| is_new);
+        write(tx, open, user, |cursor| {
+            cursor.read = past.unwrap_or(cursor.read);
+            cursor.following = true;
+        });
+    }
+
+    // The first reply gives a cursor to who follows by default, unless that user has unfollowed.
     let peer = open.conversation.pair().and_then(|pair| pair.other(sender));
-    if let Some(user) = peer.or_else(|| open.author()) {
-        write_for_member(user, &|_| {});
+    if let Some(user) = peer.or_else(|| open.author())
+        && open.last_reply().is_none()
+        && is_member(tx, user)
+    {
+        write(tx, open, user, |_| {});
     }
 }
 
@@ -107,7 +117,9 @@ fn write(
 ) -> bool {
     let OpenThread { conversation, root, .. } = *open;
     let before = tx.read(&key::thread_cursor(user, conversation, root));
-    let following = follows_by_default(conversation, open.author(), user);
+    // In a thread that has begun, a default follower lacks a cursor only if it was evicted.
+    let following =
+        open.last_reply().is_none() && follows_by_default(conversation, open.author(), user);
     let mut cursor = before.unwrap_or(ThreadCursor { following, ..ThreadCursor::default() });
     change(&mut cursor);
     match before {

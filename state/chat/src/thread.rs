@@ -3,8 +3,6 @@
 //! A reply is a message of its conversation, but is counted in its thread alone. As in a
 //! conversation, unread is derived: each reply records how many counted before it.
 
-pub(crate) mod cursor;
-
 use proto::im::{
     Body, ConversationId, Head, Message, MessageOptions, Reject, Sequence, UserId,
     thread::ThreadSummary,
@@ -15,7 +13,7 @@ use crate::{
     expiry::{self, ExpiryTask},
     key,
     message::Timing,
-    message_edit,
+    message_edit, thread_cursor,
     tx::Tx,
 };
 
@@ -70,11 +68,11 @@ pub(crate) fn check_root(
 
 /// A thread that a command works on.
 pub(crate) struct OpenThread<'a> {
-    conversation: &'a ConversationId,
-    root: Sequence,
+    pub(crate) conversation: &'a ConversationId,
+    pub(crate) root: Sequence,
     /// `None` once retention has removed the root.
     message: Option<Message>,
-    thread: Option<Thread>,
+    pub(crate) thread: Option<Thread>,
 }
 
 impl<'a> OpenThread<'a> {
@@ -91,16 +89,19 @@ impl<'a> OpenThread<'a> {
         Ok(Self { conversation, root, message, thread })
     }
 
-    fn author(&self) -> Option<&UserId> {
+    pub(crate) fn author(&self) -> Option<&UserId> {
         self.message.as_ref()?.sender.as_ref()
+    }
+
+    pub(crate) fn last_reply(&self) -> Option<Sequence> {
+        Some(self.thread.as_ref()?.summary.as_ref()?.last_seq)
     }
 
     /// Refuses to begin a thread at a message whose content is gone.
     pub(crate) fn check_takes_replies(&self) -> Result<(), Reject> {
-        let has_begun = self.thread.as_ref().is_some_and(|thread| thread.summary.is_some());
         let has_content =
             self.message.as_ref().is_some_and(|root| matches!(root.body, Body::Content(_)));
-        if has_begun || has_content {
+        if self.last_reply().is_some() || has_content {
             Ok(())
         } else {
             Err(Reject::MessageNotFound { seq: self.root })
@@ -135,7 +136,7 @@ impl<'a> OpenThread<'a> {
         tx.put(key::reply(conversation, self.root, seq), &before.counted);
 
         let read = if timing == Timing::Now { seq } else { Sequence(0) };
-        cursor::on_reply(tx, &self, sender, read, &options.mentions);
+        thread_cursor::on_reply(tx, &self, sender, read, &options.mentions);
         if let Some(root) = self.message {
             message_edit::revise(tx, conversation, head, root);
         }
