@@ -131,7 +131,7 @@ fn what_other_languages_write_is_read() {
     for fields in [
         r#""from":1.0"#,
         r#""from":"1","limit":null"#,
-        r#""from":1,"threads":["of a later client"]"#,
+        r#""from":1,"colours":["of a later client"]"#,
         r#""from":1,"_id":"a program's own","reason":"as well""#,
     ] {
         assert_eq!(read(&format!(r#""pull":{{"conversation":"g:x",{fields}}}"#)), pull);
