@@ -120,7 +120,7 @@ fn write(
     // In a thread that has begun, a default follower lacks a cursor only if it was evicted.
     let following =
         open.last_reply().is_none() && follows_by_default(conversation, open.author(), user);
-    let mut cursor = before.unwrap_or(ThreadCursor { following, ..ThreadCursor::default() });
+    let mut cursor = before.unwrap_or(ThreadCursor { read: Sequence(0), following, at: tx.at });
     change(&mut cursor);
     match before {
         Some(before) if before == cursor => return false,
