@@ -166,8 +166,8 @@ impl ChatCore {
                 // The list shows the last message, and one that is gone is not unread.
                 self.conversations.mark_stale(id);
             }
-            if let Some(root) = thread_of(message).or(message.thread.as_ref().map(|_| message.seq))
-            {
+            let as_root = message.thread.as_ref().map(|_| message.seq);
+            if let Some(root) = thread_of(message).or(as_root) {
                 self.threads.invalidate(&ThreadId { conversation: id.clone(), root });
             }
         }

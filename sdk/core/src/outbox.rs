@@ -29,7 +29,6 @@ const ECHO_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What a new message holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "one is made for each message, and not kept")]
 pub enum Draft {
     /// Content that is ready.
     Content(Content),

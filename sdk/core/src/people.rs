@@ -136,7 +136,7 @@ impl ChatCore {
             }
             // It is fetched again if the user joins it.
             Err(error) if error.is_final() => {
-                self.dispatcher.end_pause(&Lane::Group(id.to_owned()))
+                self.dispatcher.end_pause(&Lane::Group(id.to_owned()));
             }
             Ok(_) | Err(_) => {
                 self.people.groups.remove(id);

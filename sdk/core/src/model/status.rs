@@ -51,8 +51,8 @@ pub enum EndReason {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "bindings cannot hold a box")]
 pub enum Event {
-    /// Another user's message arrived while the client was connected. It is already stored. Use it
-    /// for a sound; only the views are complete.
+    /// Another user's message arrived while the client was connected. Use it for a sound; only the
+    /// views are complete, and they may get it a little later.
     MessageReceived {
         /// The message.
         message: Message,
