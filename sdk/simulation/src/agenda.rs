@@ -4,17 +4,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use sdk_core::Now;
 
-use crate::{DeviceName, device::DeviceEvent, server::ServerEvent};
+use crate::{
+    DeviceName,
+    event::{DeviceEvent, Event, ServerEvent},
+};
 
 /// When every run begins, in Unix milliseconds.
 const START_MS: u64 = 1_800_000_000_000;
-
-/// Something that happens at a time.
-#[derive(Debug)]
-pub(crate) enum Event {
-    Device(DeviceName, DeviceEvent),
-    Server(ServerEvent),
-}
 
 /// The clock, and what is still to happen. Events of one millisecond keep their order.
 #[derive(Debug, Default)]

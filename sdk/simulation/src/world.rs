@@ -5,28 +5,16 @@ use std::collections::{BTreeMap, btree_map::Entry};
 use sdk_core::pb::{self, client_frame::Body as Request};
 
 use crate::{
-    Chat, DeviceName, Fault, Rule, Step, Violation,
-    agenda::{Agenda, Event},
-    checks,
-    device::{Device, text_send},
-    ledger::Ledger,
-    server::Server,
+    Chat, DeviceName, Fault, Rule, Step, Violation, checks,
+    device::{ALL, Device, text_send},
+    environment::{Environment, RunOptions},
+    event::Event,
 };
 
 /// Clients have settled when they ask nothing for this long, which exceeds the core's every pause.
 const QUIET_MS: u64 = 31_000;
 /// They must have settled after this long.
 const SETTLE_MS_MAX: u64 = 600_000;
-
-/// How a script is run.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct RunOptions {
-    /// The output with this number, counted from 0 over all cores, is not carried out. Its
-    /// application is killed instead.
-    pub kill_at: Option<u64>,
-    /// Whether the report lists all steps and frames.
-    pub trace: bool,
-}
 
 /// What became of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,40 +30,13 @@ pub struct Report {
 /// Runs a script, ends its faults, and checks the result.
 #[must_use]
 pub fn run(script: &[Step], options: RunOptions) -> Report {
-    let mut world = match World::new(options) {
-        Ok(world) => world,
+    let mut world = match Environment::new(options) {
+        Ok(environment) => World { environment, devices: BTreeMap::new() },
         Err(violation) => return Report { result: Err(violation), outputs: 0, trace: Vec::new() },
     };
 
     let result = script.iter().try_for_each(|step| world.step(*step)).and_then(|()| world.finish());
     Report { result, outputs: world.environment.outputs, trace: world.environment.trace }
-}
-
-/// All that is outside the devices.
-#[derive(Debug)]
-pub(crate) struct Environment {
-    pub(crate) agenda: Agenda,
-    pub(crate) server: Server,
-    pub(crate) ledger: Ledger,
-    /// When a client last did more than keep its socket alive.
-    pub(crate) active_at_ms: u64,
-    options: RunOptions,
-    outputs: u64,
-    trace: Vec<String>,
-}
-
-impl Environment {
-    /// Counts an output, and returns whether it is the one at which to kill.
-    pub(crate) fn is_time_to_kill(&mut self) -> bool {
-        self.outputs += 1;
-        self.options.kill_at == Some(self.outputs - 1)
-    }
-
-    pub(crate) fn trace(&mut self, line: impl FnOnce() -> String) {
-        if self.options.trace {
-            self.trace.push(format!("{:>6} {}", self.agenda.now_ms, line()));
-        }
-    }
 }
 
 struct World {
@@ -84,20 +45,6 @@ struct World {
 }
 
 impl World {
-    fn new(options: RunOptions) -> Result<Self, Violation> {
-        let agenda = Agenda::default();
-        let environment = Environment {
-            server: Server::new(&agenda)?,
-            agenda,
-            ledger: Ledger::default(),
-            active_at_ms: 0,
-            options,
-            outputs: 0,
-            trace: Vec::new(),
-        };
-        Ok(Self { environment, devices: BTreeMap::new() })
-    }
-
     fn step(&mut self, step: Step) -> Result<(), Violation> {
         self.environment.trace(|| format!("{step:?}"));
         match step {
@@ -132,7 +79,12 @@ impl World {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => new.insert(Device::install(&mut self.environment, name)?),
         };
-        work(device, &mut self.environment)
+        work(device, &mut self.environment)?;
+
+        let timelines = std::mem::take(&mut device.screen.unchecked);
+        timelines
+            .iter()
+            .try_for_each(|timeline| checks::check_timeline(&self.environment, device, timeline))
     }
 
     fn burst(&mut self, chat: Chat, count: usize) -> Result<(), Violation> {
@@ -174,7 +126,8 @@ impl World {
         Err(Rule::Settles.broken(format!("the clients are still busy after {SETTLE_MS_MAX} ms")))
     }
 
-    /// Checks in rounds, since opening the views and reconnecting repair what might have stayed wrong.
+    /// Checks in rounds, since opening the views and reconnecting repair what might have stayed
+    /// wrong.
     fn finish(&mut self) -> Result<(), Violation> {
         self.environment.trace(|| "the faults end".to_owned());
         self.environment.server.heal(&mut self.environment.agenda);
@@ -182,8 +135,8 @@ impl World {
         self.check()?;
 
         self.environment.trace(|| "all views open".to_owned());
-        for device in self.devices.values_mut() {
-            device.open_everything(&mut self.environment)?;
+        for name in self.devices.keys().copied().collect::<Vec<_>>() {
+            self.on(name, open_everything)?;
         }
         self.settle()?;
         self.check()?;
@@ -201,4 +154,18 @@ impl World {
             .values()
             .try_for_each(|device| checks::check_settled(&self.environment, device))
     }
+}
+
+/// Opens the whole history of every listed conversation, and all its threads.
+fn open_everything(device: &mut Device, outside: &mut Environment) -> Result<(), Violation> {
+    for conversation in device.store.conversations(ALL, outside.agenda.now().unix_ms)?.conversations
+    {
+        let id = conversation.id;
+        device.screen.show_more(&id, None, ALL);
+        for thread in checks::server_threads(outside, device.user, &id)? {
+            device.screen.show_more(&id, Some(thread.root), ALL);
+            device.screen.thread_lists.entry(id.clone()).or_default();
+        }
+    }
+    device.redraw(outside)
 }

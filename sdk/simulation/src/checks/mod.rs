@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use sdk_core::model::{SendState, Timeline};
 
 pub(crate) use self::{truth::threads as server_threads, views::check_titles};
-use crate::{Rule, Violation, device::Device, world::Environment};
+use crate::{Rule, Violation, device::Device, environment::Environment};
 
 /// What holds of a timeline at any time.
 pub(crate) fn check_timeline(

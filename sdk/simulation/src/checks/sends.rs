@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sdk_core::{ids::Cmid, model::Content, record::SendOutcome};
 
 use super::truth;
-use crate::{Chat, Rule, Violation, device::Device, ledger::Promise, world::Environment};
+use crate::{Chat, Rule, Violation, device::Device, environment::Environment, ledger::Promise};
 
 pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violation> {
     let name = device.name;

@@ -5,7 +5,7 @@ use sdk_core::{
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
 
-use crate::{Rule, Violation, world::Environment};
+use crate::{Rule, Violation, environment::Environment};
 
 /// The most rows of a page. Only histories are longer.
 const PAGE: u32 = 100;

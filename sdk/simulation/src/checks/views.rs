@@ -11,7 +11,7 @@ use super::truth;
 use crate::{
     Rule, Violation,
     device::{ALL, Device},
-    world::Environment,
+    environment::Environment,
 };
 
 pub(super) fn check_erased(outside: &Environment, device: &Device) -> Result<(), Violation> {

@@ -1,16 +1,16 @@
 //! A user's actions, as calls of the core.
 
-use std::collections::BTreeSet;
-
 use sdk_core::{
-    Draft, Topic,
+    Draft,
     ids::{self, Cmid},
     model::{Content, Message, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request},
 };
 
 use super::{ALL, Device};
-use crate::{Action, Chat, Nth, Violation, agenda::Agenda, ledger::Promise, world::Environment};
+use crate::{
+    Action, Chat, Nth, Violation, agenda::Agenda, environment::Environment, ledger::Promise,
+};
 
 /// A timeline grows by this many messages. It is small, so that short histories have pages.
 const PAGE: usize = 3;
@@ -43,25 +43,7 @@ impl Device {
             }
         }
 
-        self.show(outside, &BTreeSet::from([Topic::Everything]))?;
-        self.drive(outside)
-    }
-
-    /// Opens the whole history of every listed conversation, and all its threads.
-    pub(crate) fn open_everything(&mut self, outside: &mut Environment) -> Result<(), Violation> {
-        for conversation in
-            self.store.conversations(ALL, outside.agenda.now().unix_ms)?.conversations
-        {
-            let id = conversation.id;
-            self.screen.show_more(&id, None, ALL);
-            for thread in crate::checks::server_threads(outside, self.user, &id)? {
-                self.screen.show_more(&id, Some(thread.root), ALL);
-                self.screen.thread_lists.entry(id.clone()).or_default();
-            }
-        }
-
-        self.show(outside, &BTreeSet::from([Topic::Everything]))?;
-        self.drive(outside)
+        self.redraw(outside)
     }
 
     fn call_core(&mut self, outside: &mut Environment, action: Action) -> Result<(), Violation> {

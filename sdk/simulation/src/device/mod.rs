@@ -18,10 +18,11 @@ use sdk_store::Store;
 use self::screen::Screen;
 pub(crate) use self::{actions::text_send, screen::ALL};
 use crate::{
-    Defect, DeviceName, Fault, Rule, Violation, checks,
+    Defect, DeviceName, Fault, Rule, Violation,
+    environment::Environment,
+    event::{DeviceEvent, SocketEvent},
     ledger::Promise,
-    server::{Server, SocketEvent},
-    world::Environment,
+    server::Server,
 };
 
 /// An application that ends by accident is started again after this long.
@@ -30,15 +31,6 @@ const RESTART_MS: u64 = 100;
 const UPLOAD_MS: u64 = 100;
 /// A core with more outputs in a row is in a loop.
 const OUTPUTS_IN_A_ROW_MAX: usize = 10_000;
-
-/// Something that happens to a device.
-#[derive(Debug)]
-pub(crate) enum DeviceEvent {
-    Start,
-    Timeout,
-    Socket(u64, SocketEvent),
-    Upload { upload: u64, cmid: Cmid, outcome: UploadOutcome },
-}
 
 /// What a kill takes away.
 #[derive(Debug)]
@@ -151,7 +143,12 @@ impl Device {
             promise: None,
         });
 
-        self.show(outside, &BTreeSet::from([Topic::Everything]))?;
+        self.redraw(outside)
+    }
+
+    /// Reads all open views again, and has the core fetch what they lack.
+    pub(crate) fn redraw(&mut self, outside: &mut Environment) -> Result<(), Violation> {
+        self.show(&BTreeSet::from([Topic::Everything]))?;
         self.drive(outside)
     }
 
@@ -189,7 +186,7 @@ impl Device {
         let Some(application) = &mut self.application else { return };
         application.promise = None;
 
-        // The late `connect` of an abandoned socket can replace the next one. The user starts again.
+        // The late `connect` of an abandoned socket can replace the next. The user restarts.
         if let Connection::Ended { .. } = application.core.status().connection {
             return self.kill(outside, RESTART_MS);
         }
@@ -214,7 +211,7 @@ impl Device {
                 self.commit(outside, writes)?;
                 outside.ledger.promises.extend(promise.map(|promise| (self.name, promise)));
             }
-            Output::Changed(topics) => self.show(outside, &topics)?,
+            Output::Changed(topics) => self.show(&topics)?,
             Output::FetchToken { .. } => {
                 let token = Token { text: self.user.to_owned(), expires_at_s: None };
                 application.core.handle_token(outside.agenda.now(), Ok(token));
@@ -276,12 +273,8 @@ impl Device {
     }
 
     /// Reads the affected views again, and tells the core what they need.
-    fn show(&mut self, outside: &Environment, topics: &BTreeSet<Topic>) -> Result<(), Violation> {
+    fn show(&mut self, topics: &BTreeSet<Topic>) -> Result<(), Violation> {
         self.screen.read(&self.store, topics)?;
-        for view in self.screen.timelines.values() {
-            checks::check_timeline(outside, self, &view.shown)?;
-        }
-
         if let Some(application) = &mut self.application {
             application.core.set_interests(self.screen.interests());
         }

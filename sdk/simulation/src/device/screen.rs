@@ -26,10 +26,12 @@ pub(crate) struct Screen {
     /// By conversation and the root of the thread.
     pub(crate) timelines: BTreeMap<(String, Option<u64>), TimelineView>,
     pub(crate) thread_lists: BTreeMap<String, ThreadList>,
+    /// Every timeline that was read since the last check.
+    pub(crate) unchecked: Vec<Timeline>,
 }
 
 impl Screen {
-    pub(super) fn show_more(&mut self, conversation: &str, thread: Option<u64>, count: usize) {
+    pub(crate) fn show_more(&mut self, conversation: &str, thread: Option<u64>, count: usize) {
         self.timelines.entry((conversation.to_owned(), thread)).or_default().count += count;
     }
 
@@ -51,6 +53,7 @@ impl Screen {
         for ((id, thread), view) in self.timelines.iter_mut().filter(|((id, _), _)| is_affected(id))
         {
             view.shown = store.timeline(id, *thread, view.count)?;
+            self.unchecked.push(view.shown.clone());
         }
         for (id, list) in self.thread_lists.iter_mut().filter(|(id, _)| is_affected(id)) {
             *list = store.threads(id, ALL)?;

@@ -5,7 +5,7 @@ mod log;
 mod node;
 mod socket;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use im_core::{
     resume_buffer::{Close, Owner, ResumeBuffer},
@@ -16,7 +16,7 @@ use proto::im::{UserId, account::Settings};
 use sdk_core::pb::{self, client_frame::Body as Request, server_frame::Body as Response};
 use tokio::time::Instant;
 
-pub(crate) use self::{log::Log, socket::SocketEvent};
+pub(crate) use self::log::Log;
 use self::{
     node::Node,
     socket::{Route, Socket},
@@ -24,7 +24,7 @@ use self::{
 use crate::{
     DeviceName, Fault, Rule, Stage, Violation,
     agenda::{Agenda, Fifo},
-    device::DeviceEvent,
+    event::{Caller, DeviceEvent, ServerEvent, SocketEvent},
 };
 
 pub(crate) const NODES: usize = 2;
@@ -32,49 +32,6 @@ pub(crate) const NODES: usize = 2;
 const SILENCE_MS: u64 = 50_000;
 /// A session waits for its client for this long.
 const RESUME_MS: u64 = 60_000;
-
-/// Where a response goes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Caller {
-    socket: u64,
-    rid: u32,
-    /// What happens to the response.
-    fault: Option<Fault>,
-}
-
-/// Something that happens on the server.
-#[derive(Debug)]
-pub(crate) enum ServerEvent {
-    Frame {
-        socket: u64,
-        bytes: Vec<u8>,
-    },
-    SocketEnded(u64),
-    SessionEnded {
-        node: usize,
-        session: Arc<ResumeBuffer>,
-        socket_number: u64,
-    },
-    Propose {
-        node: usize,
-        user: UserId,
-        request: Box<Request>,
-        caller: Caller,
-    },
-    Apply {
-        node: usize,
-        entries: usize,
-        reply: Option<(Caller, Box<Response>)>,
-    },
-    Push {
-        node: usize,
-        entries: usize,
-        reply: Option<(Caller, Box<Response>)>,
-    },
-    Respond(Caller, Box<Response>),
-    /// Housekeeping may be due, or a stall over.
-    Wake,
-}
 
 /// The cluster, and the network that leads to it.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use im_core::resume_buffer::ResumeBuffer;
 use crate::{
     DeviceName, Fault,
     agenda::{Agenda, Fifo},
-    device::DeviceEvent,
+    event::{DeviceEvent, SocketEvent},
 };
 
 /// One way on a healthy network.
@@ -65,12 +65,4 @@ impl Socket {
             agenda.for_device(delay_ms, self.device, DeviceEvent::Socket(self.id, event));
         }
     }
-}
-
-/// What a client hears of its socket.
-#[derive(Debug)]
-pub(crate) enum SocketEvent {
-    Opened,
-    Frame(Vec<u8>),
-    Closed(Option<u16>),
 }

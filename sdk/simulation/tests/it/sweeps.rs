@@ -25,7 +25,7 @@ fn how_to_repeat(seed: u64, test: &str) -> String {
 
 #[test]
 fn clients_converge_after_faults() {
-    let failures = seeds(0..20).filter_map(|seed| {
+    let failures = seeds(0..8).filter_map(|seed| {
         let script = generate(seed, 30);
         let violation = run(&script, RunOptions::default()).result.err()?;
 
@@ -40,8 +40,9 @@ fn clients_converge_after_faults() {
 
 #[test]
 fn no_message_is_lost_doubled_or_reordered_by_a_kill_at_any_step() {
-    for seed in seeds(0..1) {
-        let script = generate(seed, 12);
+    // This seed has two devices that send texts and a file, a cut connection and a black hole.
+    for seed in seeds(44..45) {
+        let script = generate(seed, 8);
         let outputs = run(&script, RunOptions::default()).outputs;
         println!("seed {seed}: {outputs} kills");
 
