@@ -25,7 +25,19 @@ async fn main() -> Result<()> {
     messages(&ada, &bob).await.context("messages")?;
     files(&ada, &bob, folder.path()).await.context("files")?;
     groups(&ada, &bob).await.context("groups")?;
-    people(&ada, &bob).await.context("people")
+    people(&ada, &bob).await.context("people")?;
+    reinstall(&ada, folder.path(), &url).await.context("reinstall")
+}
+
+/// Only the login is left of the earlier installation.
+async fn reinstall(ada: &Client, folder: &Path, url: &str) -> Result<()> {
+    ada.close().await;
+    let login = Login::Stored(Arc::new(FileLoginStorage::new(folder)));
+    let client = Client::open(Options::new(folder.join("new"), url, "ada"), login).await?;
+
+    ensure!(client.device() == ada.device());
+    until(&client.status().await?, |status| status.synced).await?;
+    Ok(client.log_out().await?)
 }
 
 async fn log_in(folder: &Path, url: &str, user: &str) -> Result<Client> {
@@ -90,7 +102,10 @@ async fn files(ada: &Client, bob: &Client, folder: &Path) -> Result<()> {
     until(&timeline, |all| all.messages.iter().any(|own| own.content.attachment().is_none()))
         .await?;
     ensure!(cached() == [false, true, false], "a recall must erase the download");
-    Ok(())
+
+    fs::write(&source, "")?;
+    let empty = ada.send_file(CHAT, &source, "empty", SendOptions::default()).await?;
+    Ok(ada.wait_until_sent(&empty).await?)
 }
 
 async fn groups(ada: &Client, bob: &Client) -> Result<()> {

@@ -183,14 +183,14 @@ impl Driver {
         jobs: mpsc::Sender<Job>,
     ) -> Result<(Self, Handle), Error> {
         let server = Server::new(&options.url)?;
-        let config = core_config(&options)?;
+        let mut config = core_config(&options)?;
         let folder = AccountFolder::new(&options.folder, &options.user);
         let is_new = !folder.exists();
 
         // The lock comes first, because a new login would end that of the client that holds it.
         let loaded = LoadedStore::open(&folder, &config.user)?;
         loaded.remove_leftovers(&folder);
-        let tokens = match Tokens::start(server, &config, login).await {
+        let tokens = match Tokens::start(server, &mut config, login).await {
             Ok(tokens) => Arc::new(tokens),
             Err(error) => {
                 drop(loaded);
@@ -250,16 +250,20 @@ impl Driver {
         self.tokens.settle().await;
     }
 
-    /// Does all that the core asks for.
+    /// Does all that the core asks for. Only a commit that fails is an error: a send that is stored
+    /// must not be reported as failed because a view cannot be read.
     fn advance(&mut self) -> Result<(), Error> {
         while let State::Running(session) = &mut self.state {
-            let refreshed = match session.advance() {
+            let topics = match session.advance() {
+                Ok(Some(topics)) => topics,
                 Ok(None) => break,
-                Ok(Some(topics)) => self.views.refresh(session, &topics),
-                Err(error) => Err(error),
+                Err(error) => return Err(self.fail(error)),
             };
-            refreshed.map_err(|error| self.fail(error))?;
-            self.update_interests();
+
+            match self.views.refresh(session, &topics) {
+                Ok(()) => self.update_interests(),
+                Err(error) => drop(self.fail(error)),
+            }
         }
         Ok(())
     }
@@ -289,7 +293,7 @@ impl Driver {
         let state = std::mem::replace(&mut self.state, State::Suspended);
         let rebuilt = match (state, &error) {
             (State::Running(session), StoreError::Damaged(cause)) => {
-                session::rebuild(session.store, &self.folder, cause).map(drop)
+                session::rebuild(session.store, cause).map(drop)
             }
             (_, _) => Ok(()),
         };
@@ -298,6 +302,7 @@ impl Driver {
 
     fn wait_to_reopen(&mut self, error: Error) -> Error {
         tracing::warn!(%error, "the chat's store has failed, and is opened again soon");
+        self.tokens.server.note_failure(&error);
         let reopen_at = clock::now().uptime + REOPEN_AFTER;
         self.stop(State::Failed { error: error.clone(), reopen_at });
         error

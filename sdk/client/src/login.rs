@@ -52,8 +52,12 @@ impl FileLoginStorage {
     }
 
     fn path(&self, user: &str) -> PathBuf {
-        self.folder.join(format!("login-{}", hex::encode(user)))
+        self.folder.join(file_name(user))
     }
+}
+
+fn file_name(user: &str) -> String {
+    format!("login-{}", hex::encode(user))
 }
 
 impl LoginStorage for FileLoginStorage {
@@ -69,6 +73,9 @@ impl LoginStorage for FileLoginStorage {
                 return folder::write_atomically(&path, &token).map_err(|error| error.to_string());
             }
 
+            // A kill may have left a partial file with a token.
+            let partial = format!("{}.", file_name(&user));
+            folder::remove_files(&self.folder, |name| name.starts_with(&partial));
             match fs::remove_file(path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.to_string()),
                 Ok(()) | Err(_) => Ok(()),

@@ -15,7 +15,8 @@ pub struct Options {
     pub url: String,
     /// The account.
     pub user: String,
-    /// The id of this installation. With `None`, one is made and kept in `folder`.
+    /// The id of this installation. With `None`, one is made and kept in `folder`. A stored
+    /// login goes on with the id that it began with.
     pub device: Option<String>,
     /// What the application runs on. The server's device policy goes by it.
     pub platform: Platform,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use reqwest::{Method, RequestBuilder, Response, StatusCode, header::CONTENT_TYPE, redirect};
 use sdk_core::{model::Failure, pb::Json};
 use serde_json::Value;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, watch};
 use url::Url;
 
 use crate::Error;
@@ -15,12 +15,16 @@ pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The largest body that is read into memory.
 const BODY_BYTES_MAX: usize = 1024 * 1024;
+/// What a proxy would say again to the same request.
+const PROXY_REFUSALS: [StatusCode; 3] =
+    [StatusCode::FORBIDDEN, StatusCode::METHOD_NOT_ALLOWED, StatusCode::PAYLOAD_TOO_LARGE];
 
 /// The server's address, and the connections to it.
 #[derive(Debug)]
 pub(crate) struct Server {
     url: Url,
     http: OnceCell<reqwest::Client>,
+    last_failure: watch::Sender<Option<Error>>,
 }
 
 impl Server {
@@ -29,7 +33,21 @@ impl Server {
         let url = Url::parse(url).ok().filter(is_http).ok_or_else(|| {
             Error::invalid("url", format!("{url:?} is no address with http:// or https://"))
         })?;
-        Ok(Self { url, http: OnceCell::new() })
+        Ok(Self { url, http: OnceCell::new(), last_failure: watch::Sender::new(None) })
+    }
+
+    /// Keeps a failure of work that has no caller to tell.
+    pub(crate) fn note_failure(&self, error: &Error) {
+        tracing::info!(%error, "the chat will try again");
+        self.last_failure.send_replace(Some(error.clone()));
+    }
+
+    pub(crate) fn clear_failure(&self) {
+        self.last_failure.send_replace(None);
+    }
+
+    pub(crate) fn last_failure(&self) -> Option<Error> {
+        self.last_failure.borrow().clone()
     }
 
     /// The address of a path. The server's own address may have a prefix.
@@ -77,7 +95,7 @@ pub(crate) async fn read_json(response: Response) -> Result<Value, Error> {
     serde_json::from_slice(&body).map_err(|_| Error::unreachable("its response is no JSON"))
 }
 
-/// Passes a success. A problem that may pass, or that is a proxy's, is [`Error::Unreachable`].
+/// Passes a success. A problem that may pass is [`Error::Unreachable`].
 pub(crate) async fn check(response: Response) -> Result<Response, Error> {
     let status = response.status();
     if status.is_success() {
@@ -92,10 +110,10 @@ pub(crate) async fn check(response: Response) -> Result<Response, Error> {
     let failure = match code {
         Some(_) if may_pass || status.is_server_error() => return Err(Error::unreachable(message)),
         Some(code) => Failure { code, name: text(&problem, "name"), message },
-        None if status == StatusCode::PAYLOAD_TOO_LARGE => Failure {
+        None if PROXY_REFUSALS.contains(&status) => Failure {
             code: 0,
-            name: "RequestTooLarge".to_owned(),
-            message: "a proxy refuses a request of this size".to_owned(),
+            name: "ProxyRefused".to_owned(),
+            message: format!("a proxy responded with {status}"),
         },
         None => return Err(Error::unreachable(format!("it responded with {status}"))),
     };

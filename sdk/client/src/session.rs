@@ -68,12 +68,16 @@ impl LoadedStore {
         let loaded = store.erase_expired(clock::now().unix_ms).and_then(|()| store.load());
         let stored = match loaded {
             Err(StoreError::Damaged(cause)) => {
-                store = rebuild(store, folder, &cause)?;
+                store = rebuild(store, &cause)?;
                 store.load()?
             }
             loaded => loaded?,
         };
 
+        // The cache is new, so no recall would find the downloads of an earlier one.
+        if stored.progress.position.is_none() {
+            folder::remove_files(&folder.downloads(), |_| true);
+        }
         store.drain_released_files(|id| files::erase_download(&folder.downloads(), &id))?;
         Ok(Self { store, stored })
     }
@@ -87,10 +91,8 @@ impl LoadedStore {
     }
 }
 
-/// The downloads go with the cache, since no recall would find them any more.
-pub(crate) fn rebuild(store: Store, folder: &AccountFolder, cause: &str) -> Result<Store, Error> {
+pub(crate) fn rebuild(store: Store, cause: &str) -> Result<Store, Error> {
     tracing::warn!(cause, "the chat's cache is damaged, and is fetched again");
-    folder::remove_files(&folder.downloads(), |_| true);
     Ok(store.rebuild()?)
 }
 
@@ -167,7 +169,9 @@ impl Session {
                 Output::Upload { cmid, upload } => self.start_upload(cmid, upload),
                 Output::CancelUpload { cmid } => drop(self.uploads.remove(&cmid)),
                 Output::Response { id, result } => {
-                    drop(self.responses.remove(&id).map(|reply| reply.send(*result)));
+                    if let Some(reply) = self.responses.remove(&id) {
+                        drop(reply.send(*result));
+                    }
                 }
                 Output::Event(event) => drop(self.events.send(*event)),
             }
@@ -210,7 +214,7 @@ impl Session {
 
     fn on_token(&mut self, token: Result<Token, Error>) {
         let token = token.map_err(|error| {
-            tracing::info!(%error, "there is no token for the chat");
+            self.tokens.server.note_failure(&error);
             match error {
                 Error::Ended { reason } => TokenError::Ended(reason),
                 _ => TokenError::Unavailable,

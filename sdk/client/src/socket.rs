@@ -46,9 +46,12 @@ impl Socket {
 
         let task = tokio::spawn(async move {
             let code = match open(&tokens.server).await {
-                Ok(stream) => carry(stream, outgoing, &report).await,
+                Ok(stream) => {
+                    tokens.server.clear_failure();
+                    carry(stream, outgoing, &report).await
+                }
                 Err(error) => {
-                    tracing::info!(%error, "the chat socket did not open");
+                    tokens.server.note_failure(&error);
                     None
                 }
             };

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
-use sdk_core::{Config, Token, model::EndReason, pb};
+use sdk_core::{Config, Token, ids, model::EndReason, pb};
 use serde_json::Value;
 use tokio::{sync::Mutex, time::timeout};
 
@@ -38,15 +38,26 @@ enum Source {
 #[derive(Default)]
 struct State {
     access: Option<Token>,
+    /// When it is not worth trying any more, by the device's clock in Unix seconds.
+    stale_at_s: Option<u64>,
     /// A refresh token that the storage has failed to take.
     unsaved: Option<String>,
 }
 
+impl State {
+    fn keep(&mut self, token: Token) {
+        // A new token that seems stale shows a wrong clock. It then serves until it is refused.
+        let stale_at_s = token.expires_at_s.map(|at| at.saturating_sub(EXPIRY_MARGIN_S));
+        self.stale_at_s = stale_at_s.filter(|at| *at > clock::now().unix_ms / 1_000);
+        self.access = Some(token);
+    }
+}
+
 impl Tokens {
-    /// Logs in by password, or checks that there is a stored login.
+    /// Logs in by password, or checks that there is a stored login and takes its device.
     pub(crate) async fn start(
         server: Server,
-        config: &Config,
+        config: &mut Config,
         login: Login,
     ) -> Result<Self, Error> {
         let user = config.user.clone();
@@ -55,13 +66,17 @@ impl Tokens {
         let source = match login {
             Login::Backend(provider) => Source::Backend(provider),
             Login::Stored(storage) => {
-                storage.load(user.clone()).await.map_err(Error::storage)?.ok_or(LOGGED_OUT)?;
+                let stored = storage.load(user.clone()).await.map_err(Error::storage)?;
+                // The login may be older than the folder, as the Keychain is after a reinstall.
+                if let Some(device) = device_of(&stored.ok_or(LOGGED_OUT)?) {
+                    device.clone_into(&mut config.device);
+                }
                 Source::Refresh(storage)
             }
             Login::Password { password, storage } => {
                 let (access, refresh) = log_in(&server, config, password).await?;
                 storage.save(user.clone(), Some(refresh)).await.map_err(Error::storage)?;
-                state.access = Some(access);
+                state.keep(access);
                 Source::Refresh(storage)
             }
         };
@@ -105,8 +120,9 @@ impl Tokens {
         let outcome = async { server::check(self.send(request).await?).await };
         match outcome.await {
             // There is nothing to end.
-            Ok(_) | Err(Error::Refused { .. } | Error::Ended { .. }) => Ok(()),
-            Err(error) => Err(error),
+            Err(Error::Refused { failure }) if failure.code != 0 => Ok(()),
+            Err(Error::Ended { .. }) if matches!(self.source, Source::Refresh(_)) => Ok(()),
+            outcome => outcome.map(drop),
         }
     }
 
@@ -120,8 +136,8 @@ impl Tokens {
 
     async fn fetch(&self, fresh: bool) -> Result<Token, Error> {
         let mut state = self.state.lock().await;
-        let deadline_s = clock::now().unix_ms / 1_000 + EXPIRY_MARGIN_S;
-        state.access.take_if(|token| fresh || token.expires_at_s.is_some_and(|at| at < deadline_s));
+        let is_stale = state.stale_at_s.is_some_and(|at| at <= clock::now().unix_ms / 1_000);
+        state.access.take_if(|_| fresh || is_stale);
         if let Some(token) = &state.access {
             return Ok(token.clone());
         }
@@ -130,7 +146,8 @@ impl Tokens {
             Source::Backend(provider) => ask_backend(provider.as_ref()).await?,
             Source::Refresh(storage) => self.rotate(storage.as_ref(), &mut state).await?,
         };
-        Ok(state.access.insert(token).clone())
+        state.keep(token.clone());
+        Ok(token)
     }
 
     async fn rotate(&self, storage: &dyn LoginStorage, state: &mut State) -> Result<Token, Error> {
@@ -203,6 +220,11 @@ async fn read_pair(response: Response) -> Result<(Token, String), Error> {
         return Err(Error::unreachable("its response has no refresh token"));
     }
     Ok((access_token(server::text(&pair, "accessToken")), refresh))
+}
+
+/// A refresh token is `USER:DEVICE:SESSION:SECRET`.
+fn device_of(refresh_token: &str) -> Option<&str> {
+    refresh_token.split(':').nth(1).filter(|device| ids::check_id("device", device).is_ok())
 }
 
 /// Reads when a JWT expires. Checking it is the server's job.

@@ -14,6 +14,7 @@ CREATE TABLE conversations (
     revision INTEGER NOT NULL,
     first_visible INTEGER NOT NULL,
     last_expires_at INTEGER,
+    last_file TEXT,
     record BLOB NOT NULL
 );
 CREATE INDEX conversations_in_order ON conversations (pinned DESC, active_at DESC, id DESC) WHERE listed;
@@ -53,6 +54,14 @@ INSERT INTO message_index (message_index, rank) VALUES ('secure-delete', 1);
 
 -- Files that a message has let go of, until their downloads are erased. It outlives the cache.
 CREATE TABLE IF NOT EXISTS released_files (id TEXT NOT NULL);
+
+CREATE TRIGGER conversation_replaced BEFORE INSERT ON conversations BEGIN
+    INSERT INTO released_files
+    SELECT last_file FROM conversations WHERE id = new.id AND last_file != coalesce(new.last_file, '');
+END;
+CREATE TRIGGER conversation_removed AFTER DELETE ON conversations BEGIN
+    INSERT INTO released_files SELECT old.last_file WHERE old.last_file NOTNULL;
+END;
 
 CREATE TRIGGER message_added AFTER INSERT ON messages BEGIN
     INSERT INTO message_index (rowid, text) VALUES (new.id, new.text);

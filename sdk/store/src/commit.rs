@@ -1,9 +1,11 @@
 //! Applying the core's writes, and erasing what has expired.
 
+use std::collections::BTreeMap;
+
 use prost::Message as _;
 use rusqlite::params;
 use sdk_core::{
-    ids,
+    SeqRanges, ids,
     model::Content,
     pb,
     record::{ConversationRecord, OutgoingRecord, SendOutcome, UnsyncedRecord, Write},
@@ -37,25 +39,37 @@ impl Store {
         if has_erased { self.empty_log() } else { Ok(()) }
     }
 
-    /// Erases the messages whose time to live is over, without waiting for the server's word. No
-    /// core may run meanwhile.
+    /// Erases the messages whose time to live is over, without waiting for the server's word. The
+    /// clock may be wrong, so their places become gaps, which a core fetches again. No core may run
+    /// meanwhile.
     ///
     /// # Errors
     /// The file cannot be written.
     pub fn erase_expired(&mut self, now_ms: u64) -> Result<(), StoreError> {
-        let sql = "SELECT record, conversation FROM messages WHERE expires_at <= ?";
-        let mut writes = self.rows(sql, [int(now_ms)], |row| {
-            let messages = vec![expired(decode(row)?)];
-            Ok(Write::Messages { conversation: row.get(1)?, messages })
-        })?;
-
         let sql = "SELECT record FROM conversations WHERE last_expires_at <= ?";
+        let mut records = BTreeMap::new();
         for mut record in self.records::<ConversationRecord>(sql, [int(now_ms)])? {
             record.state.last = record.state.last.map(expired);
             record.is_stale = true;
-            writes.push(Write::Conversation(Box::new(record)));
+            records.insert(record.state.id.clone(), record);
         }
 
+        let sql = "SELECT record, conversation FROM messages WHERE expires_at <= ?";
+        let due: Vec<(pb::Message, String)> =
+            self.rows(sql, [int(now_ms)], |row| Ok((decode(row)?, row.get(1)?)))?;
+        let mut writes = Vec::new();
+        for (message, conversation) in due {
+            if !records.contains_key(&conversation) {
+                let stored = self.conversation_record(&conversation)?;
+                records.extend(stored.map(|record| (conversation.clone(), record)));
+            }
+            if let Some(record) = records.get_mut(&conversation) {
+                uncover(record, &message);
+            }
+            writes.push(Write::Messages { conversation, messages: vec![expired(message)] });
+        }
+
+        writes.extend(records.into_values().map(|record| Write::Conversation(Box::new(record))));
         if writes.is_empty() {
             return Ok(());
         }
@@ -73,6 +87,7 @@ impl Store {
             return Ok(());
         }
 
+        // A row of the list spares no file, because it hears of a recall later than the history.
         let sql = "SELECT DISTINCT id FROM released_files AS released
                    WHERE NOT EXISTS (SELECT 1 FROM messages WHERE file = released.id)";
         self.rows(sql, [], |row| Ok(row.get(0)?))?.into_iter().for_each(erase);
@@ -161,10 +176,9 @@ impl Store {
 
     /// Dropping the tables is much quicker than taking each message out of the index.
     fn clear_cache(&self) -> Result<(), StoreError> {
-        self.execute(
-            "INSERT INTO released_files SELECT file FROM messages WHERE file NOTNULL",
-            [],
-        )?;
+        let sql = "INSERT INTO released_files SELECT file FROM messages WHERE file NOTNULL
+                   UNION SELECT last_file FROM conversations WHERE last_file NOTNULL";
+        self.execute(sql, [])?;
         Ok(self.connection.execute_batch(CACHE_SCHEMA)?)
     }
 
@@ -185,15 +199,15 @@ impl Store {
             int(state.revision),
             int(state.first_visible),
             state.last.as_ref().and_then(expires_at),
+            state.last.as_ref().and_then(|last| file_id(&last.content.clone().into())),
             record.encode_to_vec(),
         ];
-        let sql = "REPLACE INTO conversations VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+        let sql = "REPLACE INTO conversations VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
         self.execute(sql, row).map(drop)
     }
 
     fn put_message(&self, conversation: &str, message: &pb::Message) -> Result<(), StoreError> {
         let content = Content::from(message.content.clone());
-        let file = content.attachment().map(|file| &file.id).filter(|id| !id.is_empty());
         let thread = message.options.as_ref().and_then(|options| options.thread);
         let is_shown = message.gone.as_ref().is_none_or(|gone| gone.how() == pb::GoneHow::Recalled);
 
@@ -215,7 +229,7 @@ impl Store {
             expires_at(message),
             is_shown,
             fold_case(&content.plain_text()),
-            file,
+            file_id(&content),
             message.encode_to_vec(),
         ];
         self.execute(sql, row).map(drop)
@@ -271,6 +285,27 @@ impl Store {
             let row = (conversation, record.encode_to_vec());
             self.execute("REPLACE INTO unsynced VALUES (?, ?)", row).map(drop)
         }
+    }
+}
+
+/// The id of an uploaded file.
+fn file_id(content: &Content) -> Option<String> {
+    content.attachment().map(|file| file.id.clone()).filter(|id| !id.is_empty())
+}
+
+/// Makes a gap of a message's place.
+fn uncover(record: &mut ConversationRecord, message: &pb::Message) {
+    let below = message.seq.saturating_sub(1);
+    let mut covered = SeqRanges::default();
+    for range in record.covered.as_slice() {
+        covered.insert(range.low, range.high.min(below));
+        covered.insert(range.low.max(message.seq.saturating_add(1)), range.high);
+    }
+    record.covered = covered;
+
+    let thread = message.options.as_ref().and_then(|options| options.thread);
+    if let Some(high) = thread.and_then(|root| record.threads_covered.get_mut(&root)) {
+        *high = below.min(*high);
     }
 }
 

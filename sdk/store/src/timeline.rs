@@ -161,7 +161,7 @@ impl Store {
             match next {
                 Some((_, shown)) if shown.seq == Some(seq) => {}
                 Some((place, _)) => {
-                    messages.insert(place, Message::from_outbox(&self.user, record))
+                    messages.insert(place, Message::from_outbox(&self.user, record));
                 }
                 None => messages.push(Message::from_outbox(&self.user, record)),
             }

@@ -43,7 +43,7 @@ function start(command, options) {
   return child;
 }
 
-/** TLS in front of a node, with a certificate that no system trusts. Returns its address and that certificate's file. */
+/** TLS in front of a node, with a certificate that no system trusts. Returns its address and that file. */
 async function serveTls(node, later) {
   const { certificate, key, pem } = selfSigned(scratch(), "node");
   const pair = { key: readFileSync(key), cert: pem };

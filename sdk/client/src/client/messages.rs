@@ -75,7 +75,7 @@ impl Client {
         sending.await.inspect_err(|_| folder::remove_file(&copy))
     }
 
-    /// Waits until the message with this id has left the outbox, however long that takes.
+    /// Waits until the message with this id is stored or discarded, however long that takes.
     ///
     /// # Errors
     /// [`Error::Refused`] if it has failed.

@@ -13,7 +13,7 @@ use sdk_core::{
     ChatCore, Now,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, oneshot};
 
 pub use self::{
     groups::{GroupChange, MemberFailure, MemberPage},
@@ -57,6 +57,13 @@ impl Client {
         &self.0.config.device
     }
 
+    /// Why the last attempt to get a token, to connect, to upload or to open the store failed. It
+    /// is `None` again when a socket opens.
+    #[must_use]
+    pub fn last_failure(&self) -> Option<Error> {
+        self.0.tokens.server.last_failure()
+    }
+
     /// Listens for what happens once, such as a message that deserves a sound.
     #[must_use]
     pub fn events(&self) -> Events {
@@ -93,24 +100,35 @@ impl Client {
         .await
     }
 
-    /// Ends the login and its push target, erases the account from the device with its outbox, and
-    /// closes the client.
+    /// Erases the account from the device with its outbox, ends the login and its push target, and
+    /// closes the client. It goes on if the caller stops waiting.
     ///
     /// # Errors
-    /// [`Error::Unreachable`] if the server has not heard of it. All else is done anyway.
+    /// [`Error::Unreachable`], or [`Error::Ended`] if the back end gave no token: the server has
+    /// not heard of it, and still pushes. All else is done anyway.
     pub async fn log_out(&self) -> Result<(), Error> {
-        let ended = self.spawn(|handle| async move {
-            let ended = handle.tokens.end_login(&handle.config.device).await;
-            handle.tokens.forget().await.and(ended)
-        });
-        let ended = ended.await;
+        let (reply, outcome) = oneshot::channel();
+        let client = self.clone();
+        self.0.runtime.spawn(async move {
+            let Handle { folder, tokens, .. } = client.0.as_ref();
+            let folder = folder.clone();
+            let erase = move |driver: &mut Driver| {
+                driver.suspend();
+                Ok(folder.erase()?)
+            };
 
-        let folder = self.0.folder.clone();
-        let erase = move |driver: &mut Driver| {
-            driver.close();
-            Ok(folder.erase()?)
-        };
-        self.call(erase).await.and(ended)
+            let erased = client.call(erase).await;
+            let ended = tokens.end_login(client.device()).await;
+            let result = erased.and(tokens.forget().await).and(ended);
+
+            // Closing ends this task too, so the job itself replies.
+            let close = |driver: &mut Driver| {
+                driver.close();
+                drop(reply.send(result));
+            };
+            client.change(close).await
+        });
+        outcome.await.map_err(|_| Error::Closed)?
     }
 
     /// Closes the client and its views. The store and the login stay for the next start.
@@ -138,7 +156,12 @@ impl Client {
     /// [`Error::Full`].
     pub async fn request(&self, request: Request) -> Result<Response, Error> {
         let response = self.call(|driver| driver.session()?.request(request)).await?;
-        Ok(response.await.map_err(|_| Error::OutcomeUnknown)??)
+        response.await.map_err(|_| Error::OutcomeUnknown)?.map_err(|error| {
+            match (error, self.last_failure()) {
+                (sdk_core::Error::Unreachable, Some(cause @ Error::Unreachable { .. })) => cause,
+                (error, _) => error.into(),
+            }
+        })
     }
 
     /// [`Self::request`] with an encoded `ClientFrame` and `ServerFrame`, for other languages.

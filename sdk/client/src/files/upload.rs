@@ -50,7 +50,7 @@ impl Upload {
                 UploadOutcome::Failed(pb::Error { code, name, message, ..pb::Error::default() })
             }
             Err(error) => {
-                tracing::info!(%error, "an upload was interrupted");
+                self.tokens.server.note_failure(&error);
                 UploadOutcome::Interrupted
             }
         };

@@ -129,6 +129,35 @@ fn a_back_end_that_says_logged_out_ends_the_connection() {
     let client = wait(Client::open(Options::new(folder.path(), URL, "ada"), login)).unwrap();
 
     assert_eq!(wait(client.recall(CHAT, 1)), Err(Error::Ended { reason: EndReason::LoggedOut }));
+    assert_eq!(client.last_failure(), Some(Error::Ended { reason: EndReason::LoggedOut }));
+
+    // Without a token, the push target cannot be removed.
+    assert_eq!(wait(client.log_out()), Err(Error::Ended { reason: EndReason::LoggedOut }));
+    assert!(!folder.path().join("account-616461").exists());
+}
+
+#[test]
+fn logging_out_goes_on_when_its_caller_gives_up() {
+    let folder = TempDir::new().unwrap();
+    let client = open(&folder).unwrap();
+    let status = wait(client.status()).unwrap();
+
+    let _ = pin!(client.log_out()).poll(&mut Context::from_waker(Waker::noop()));
+    while wait(status.next()).is_some() {}
+    assert!(!folder.path().join("account-616461").exists());
+}
+
+#[test]
+fn downloads_go_with_a_cache_that_is_rebuilt() {
+    let folder = TempDir::new().unwrap();
+    wait(open(&folder).unwrap().close());
+    let account = folder.path().join("account-616461");
+    let download = account.join("downloads/0123.original");
+    fs::write(&download, "a photo").unwrap();
+    fs::write(account.join("chat.db"), [7; 8_192]).unwrap();
+
+    open(&folder).unwrap();
+    assert!(!download.exists());
 }
 
 #[test]

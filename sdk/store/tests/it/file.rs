@@ -127,7 +127,7 @@ fn a_recalled_preview_leaves_the_files_at_once() {
 }
 
 #[test]
-fn a_message_expires_without_the_server() {
+fn a_message_expires_without_the_server_and_is_left_to_be_fetched_again() {
     let options = Some(pb::Options { ttl_ms: Some(500), ..Default::default() });
     let fleeting = pb::Message { options, ..message(1, SECRET) };
     let state = pb::Conversation { head: 1, last: Some(fleeting.clone()), ..state(CHAT) };
@@ -140,4 +140,9 @@ fn a_message_expires_without_the_server() {
     store.erase_expired(1_500).unwrap();
     assert!(shown(&store).is_empty());
     assert!(!account.holds(SECRET));
+
+    // The clock was wrong, and the server still has it.
+    assert!(!store.load().unwrap().conversations[0].covered.contains(1));
+    store.commit(&[messages([message(1, SECRET)]), chat(&[(1, 1)])]).unwrap();
+    assert_eq!(shown(&store), [SECRET]);
 }

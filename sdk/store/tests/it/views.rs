@@ -141,4 +141,9 @@ fn a_file_is_released_with_its_last_message() {
     assert_eq!(released_by(&mut store, messages([gone(2, pb::GoneHow::Expired)])), ["f1"]);
     assert!(released_by(&mut store, messages([with_file(3)])).is_empty());
     assert_eq!(released_by(&mut store, Write::ClearCache), ["f1"]);
+
+    // A row of the list may hold it where no history is stored.
+    let with_last = |last| conversation(pb::Conversation { last: Some(last), ..state(CHAT) }, &[]);
+    assert!(released_by(&mut store, with_last(with_file(4))).is_empty());
+    assert_eq!(released_by(&mut store, with_last(gone(4, pb::GoneHow::Recalled))), ["f1"]);
 }
