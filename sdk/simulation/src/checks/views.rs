@@ -54,7 +54,7 @@ pub(super) fn check_lists(outside: &Environment, device: &Device) -> Result<(), 
     }
     match truth::ask(outside, user, Request::BlockList(pb::BlockList::default()))? {
         Response::Users(page) => {
-            compare(device, "blocks", &device.store.contacts()?.blocked, &page.users)?
+            compare(device, "blocks", &device.store.contacts()?.blocked, &page.users)?;
         }
         other => return Err(truth::unexpected(&other)),
     }
