@@ -175,7 +175,7 @@ scenario("replies stay in their thread, which has an unread count of its own", s
   await say(teacher, chat, "Questions on page 12?");
   await as(pupil, "POST", `/conversations/${chat}/messages`, { content: text("What is a gerund?"), options: { thread: 1 } });
   const desk = await visit(teacher, later);
-  await desk.reads("↳1", ".talks");
+  await desk.reads("↳1", ".talk");
 
   await desk.openChat(pupil);
   await desk.hears("1 reply");
@@ -184,7 +184,7 @@ scenario("replies stay in their thread, which has an unread count of its own", s
 
   await desk.press("1 unread reply", ".replies-bar");
   await desk.hears("What is a gerund?");
-  await until("the reply to count as read", async () => !(await desk.text(".talks")).includes("↳"));
+  await until("the reply to count as read", async () => !(await desk.text(".talk")).includes("↳"));
   await desk.say("A verb as a noun");
   await desk.hears("2 replies");
   await inspect(desk, "thread");
