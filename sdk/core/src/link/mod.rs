@@ -88,6 +88,8 @@ pub(crate) struct Link {
     backoff: Backoff,
     silence_limit: Duration,
     token_refusals: u32,
+    /// Until when the `connect` of a socket that was given up may still reach the server.
+    late_connect_until: Duration,
     /// Whether the driver owes a token. There is never a second fetch, also across sockets.
     is_fetching_token: bool,
     last_rid: u32,
@@ -104,6 +106,7 @@ impl Link {
             resume: None,
             silence_limit: SILENCE_FIRST,
             token_refusals: 0,
+            late_connect_until: Duration::ZERO,
             is_fetching_token: false,
             last_rid: 0,
             unanswered: BTreeMap::new(),
@@ -165,7 +168,11 @@ impl Link {
         self.token_refusals += u32::from(code == Some(CLOSE_UNAUTHORIZED));
         let end = match code {
             Some(CLOSE_FORBIDDEN) => Some(EndReason::Forbidden),
-            Some(CLOSE_REPLACED) => Some(EndReason::Replaced),
+            // The other login may be this client's own, which was slower than its successor.
+            Some(CLOSE_REPLACED) => {
+                let may_be_own = timer.now.uptime < std::mem::take(&mut self.late_connect_until);
+                (!may_be_own).then_some(EndReason::Replaced)
+            }
             _ => (self.token_refusals >= TOKEN_REFUSALS_MAX).then_some(EndReason::TokenRefused),
         };
         match end {
@@ -390,6 +397,10 @@ impl Link {
         if self.has_socket() {
             out.push(Output::Disconnect);
         }
+        if let State::Greeting { deadline, .. } = self.state {
+            self.late_connect_until = deadline + CONNECT_TIMEOUT;
+        }
+
         self.unanswered.clear();
         self.state = next;
     }

@@ -1,5 +1,6 @@
-//! The core's plain functions. `sdk-simulation` tries the state machine against the server's.
+//! The core's plain functions and its link. `sdk-simulation` tries the rest against the server.
 
 mod ids;
+mod link;
 mod notification;
 mod ranges;
