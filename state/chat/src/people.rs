@@ -129,26 +129,9 @@ impl PeopleSearch {
     }
 }
 
-/// A text without case and accents, also those that Unicode does not take apart from their letters.
+/// A text without case and accents.
 fn plain(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
-    for letter in without_marks(&folded(text)).chars() {
-        match letter {
-            'ł' => plain.push('l'),
-            'ø' => plain.push('o'),
-            'đ' | 'ð' => plain.push('d'),
-            'ħ' => plain.push('h'),
-            'æ' => plain.push_str("ae"),
-            'œ' => plain.push_str("oe"),
-            'þ' => plain.push_str("th"),
-            // Phones type curly apostrophes.
-            '\u{2018}' | '\u{2019}' | '\u{2bb}' | '\u{2bc}' => plain.push('\''),
-            // Arabic tatweel, vowel marks and hamza, which writers often leave out.
-            '\u{640}' | '\u{64b}'..='\u{65f}' | '\u{670}' => {}
-            _ => plain.push(letter),
-        }
-    }
-    plain
+    without_marks(&folded(text))
 }
 
 /// The words of a query, which may be written as `Lovelace, Ada` or `@ada`.

@@ -48,6 +48,29 @@ fn parts_of_words_are_found_in_any_script_before_and_after_they_are_written() {
 }
 
 #[test]
+fn words_are_found_without_the_marks_that_people_leave_out() {
+    let mut node = Node::started();
+    let cases = [
+        ("lukasz", "Łukasz"),
+        ("da nang", "Đà Nẵng"),
+        ("مرحبا", "مَرْحَبًا"),
+        ("احمد", "أحمد"),
+        ("שלום", "שָׁלוֹם"),
+        ("it's", "it’s"),
+        ("who’s", "who's"),
+        ("میخواهم", "می\u{200c}خواهم"),
+    ];
+    for (_, text) in cases {
+        node.send("ada", "c:ada:bob", text);
+    }
+    node.restart();
+
+    for (words, text) in cases {
+        assert_eq!(node.find("bob", words), [text], "{words}");
+    }
+}
+
+#[test]
 fn one_request_finds_a_message_behind_more_than_a_scan_reads() {
     let mut node = Node::stopped();
     node.send("ada", "c:ada:bob", "needle");

@@ -6,11 +6,11 @@ use core::ops::RangeInclusive;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use proto::im::{Body, Content, Message, UserId, message::SystemMessage, query::Search};
 
-/// Soft hyphen, zero-width space, word joiner and its predecessor.
-const INVISIBLE: [char; 4] = ['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}'];
+/// Soft hyphen, zero-width space and non-joiner, word joiner and its predecessor.
+const INVISIBLE: [char; 5] = ['\u{ad}', '\u{200b}', '\u{200c}', '\u{2060}', '\u{feff}'];
+/// What phones type for a straight apostrophe.
+const APOSTROPHES: [char; 4] = ['\u{2018}', '\u{2019}', '\u{2bb}', '\u{2bc}'];
 const DOT_ABOVE: char = '\u{307}';
-/// Combining Diacritical Marks.
-const ACCENTS: RangeInclusive<char> = '\u{300}'..='\u{36f}';
 /// Punctuation, kana and ideographs of Chinese and Japanese.
 const CASELESS: RangeInclusive<char> = '\u{3000}'..='\u{9fff}';
 
@@ -72,6 +72,10 @@ pub fn folded(text: &str) -> String {
             folded.push(letter.to_ascii_lowercase());
             continue;
         }
+        if APOSTROPHES.contains(&letter) {
+            folded.push('\'');
+            continue;
+        }
         // By way of the capital letter, so that a sharp s is ss, and both small sigmas are one.
         let capital = letter.to_lowercase().flat_map(char::to_uppercase);
         folded.extend(capital.flat_map(char::to_lowercase));
@@ -79,10 +83,31 @@ pub fn folded(text: &str) -> String {
     folded
 }
 
-/// A folded text without accents.
+/// A folded text without accents, also those that Unicode does not take apart from their letters.
 #[must_use]
 pub fn without_marks(folded: &str) -> String {
-    folded.chars().filter(|letter| !ACCENTS.contains(letter)).collect()
+    let mut plain = String::with_capacity(folded.len());
+    for letter in folded.chars() {
+        match letter {
+            'ł' => plain.push('l'),
+            'ø' => plain.push('o'),
+            'đ' | 'ð' => plain.push('d'),
+            'ħ' => plain.push('h'),
+            'æ' => plain.push_str("ae"),
+            'œ' => plain.push_str("oe"),
+            'þ' => plain.push_str("th"),
+            // Combining Diacritical Marks, and what writers often leave out: Hebrew points, and
+            // Arabic tatweel, vowel marks and hamza.
+            '\u{300}'..='\u{36f}'
+            | '\u{591}'..='\u{5bd}'
+            | '\u{5bf}'..='\u{5c7}'
+            | '\u{640}'
+            | '\u{64b}'..='\u{65f}'
+            | '\u{670}' => {}
+            _ => plain.push(letter),
+        }
+    }
+    plain
 }
 
 /// What an index is made of: the searchable text of a content, folded and without accents. It
