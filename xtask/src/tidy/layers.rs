@@ -103,8 +103,7 @@ pub(crate) fn misplaced(graph: &Graph) -> Vec<String> {
             broken.push(format!("{path} is a crate inside the crate {outer}"));
         }
 
-        // An example has the name that its guide uses.
-        let name = path.trim_start_matches("examples/").replace('/', "-");
+        let name = path.replace('/', "-");
         if path != NODE && graph.name(id) != name {
             broken.push(format!("the package in {path} must be named {name}"));
         }
