@@ -37,7 +37,7 @@
       <artifactId>jna</artifactId>
       <version>5.19.1</version>
     </dependency>
-    <!-- The conformance adapter, which is compiled as this project's tests, reads and writes JSON. -->
+    <!-- The conformance adapter, which is compiled with this project's tests, reads and writes JSON. -->
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>

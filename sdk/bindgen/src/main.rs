@@ -2,11 +2,11 @@
 //!
 //! The generator must have the version of the library's UniFFI, so it is built here.
 
-mod python_types;
+mod corrections;
 
 use std::{env, fs, path::Path};
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use uniffi_bindgen::bindings::{GenerateOptions, TargetLanguage, generate};
 
 fn main() -> Result<()> {
@@ -23,7 +23,14 @@ fn main() -> Result<()> {
         ..GenerateOptions::default()
     })?;
 
-    let python = Path::new(out).join("_native.py");
-    let source = fs::read_to_string(&python)?;
-    Ok(fs::write(python, python_types::annotate(&source))?)
+    let out = Path::new(out);
+    rewrite(&out.join("stoa/chat/stoa_chat.kt"), corrections::kotlin)?;
+    rewrite(&out.join("StoaChat.swift"), corrections::swift)?;
+    rewrite(&out.join("_native.py"), corrections::python)
+}
+
+fn rewrite(path: &Path, correct: fn(&str) -> String) -> Result<()> {
+    let source =
+        fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    Ok(fs::write(path, correct(&source))?)
 }

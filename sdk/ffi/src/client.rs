@@ -71,6 +71,12 @@ impl NativeClient {
         self.0.device().to_owned()
     }
 
+    /// Why the last attempt to get a token, to connect, to upload or to open the store failed, in
+    /// English. It is cleared when a socket opens.
+    fn last_failure(&self) -> Option<String> {
+        self.0.last_failure().map(|error| error.to_string())
+    }
+
     // Kotlin's objects have a `close` of their own.
     /// Disconnects, closes the store and ends all views.
     async fn shut_down(&self) {

@@ -48,7 +48,7 @@ impl NativeClient {
         self.0.send_file(&conversation, Path::new(&path), &name, options.unwrap_or_default()).await
     }
 
-    /// Waits until the server has stored a message of the outbox, or has refused it.
+    /// Waits until the server has stored or refused a message, or until it is discarded.
     async fn wait_until_sent(&self, id: String) -> Result<(), ChatError> {
         self.0.wait_until_sent(&id).await
     }

@@ -39,27 +39,42 @@ class View(Generic[Value]):
     """A value that the client keeps up to date.
 
     `async for` yields the latest value and then each change, until the client closes. A slow loop skips values.
-    `current` and `load_more` work inside `async with`, or inside that loop. One task at a time may iterate.
+    `current` and `load_more` work inside `async with`, or inside that loop. Inside `async with`, all loops share
+    one position: each value goes to only one of them.
     """
 
     def __init__(self, watch: Callable[[], Awaitable[_NativeView[Value]]]) -> None:
         self._watch = watch
         self._view: _NativeView[Value] | None = None
+        self._is_entered = False
 
     async def __aenter__(self) -> Self:
-        if self._view is not None:
+        if self._is_entered:
             raise RuntimeError("the view is open already")
         self._view = await self._watch()
+        self._is_entered = True
         return self
 
     async def __aexit__(self, *_: object) -> None:
         self._opened().stop()
         self._view = None
+        self._is_entered = False
 
     async def __aiter__(self) -> AsyncIterator[Value]:
-        async with self if self._view is None else contextlib.nullcontext():
+        if self._is_entered:
             async for value in _until_closed(self._opened().next):
                 yield value
+            return
+
+        view = self._view = await self._watch()
+        try:
+            async for value in _until_closed(view.next):
+                yield value
+        finally:
+            view.stop()
+            # After a `break`, asyncio gets here later, when another loop may have begun.
+            if self._view is view:
+                self._view = None
 
     @property
     def current(self) -> Value:
@@ -140,6 +155,12 @@ class ChatClient(native.NativeClient):
             yield opened
         finally:
             await opened.shut_down()
+
+    async def send_file(  # type: ignore[override]
+        self, conversation: str, path: str | os.PathLike[str], name: str, options: native.SendOptions | None = None
+    ) -> str:
+        """Puts the file at `path` into the outbox, and returns the message's id."""
+        return await super().send_file(conversation, os.fspath(path), name, options)
 
     def events(self) -> AsyncIterator[native.Event]:
         """What happens from this call on, such as a message that arrives."""

@@ -9,5 +9,7 @@ const CLASSES = process.env.CONFORMANCE_KOTLIN ?? join(TARGET, "debug/sdk/kotlin
 /** Each JVM lives for seconds, and a killed one would leave its statistics in a file. */
 const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"];
 
-export const start = (context) =>
-  new AdapterProcess("java", [...QUICK_JVM, "-cp", `${CLASSES}:${CLASSES}/*`, "AdapterKt"], context);
+/** The arguments of `java` before the name of a class. */
+export const JVM_ARGS = [...QUICK_JVM, "-cp", `${CLASSES}:${CLASSES}/*`];
+
+export const start = (context) => new AdapterProcess("java", [...JVM_ARGS, "AdapterKt"], context);

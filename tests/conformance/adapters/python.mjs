@@ -6,7 +6,7 @@ import { ROOT } from "../../harness/node.mjs";
 import { TARGET } from "../../harness/package.mjs";
 import { AdapterProcess } from "../adapter-process.mjs";
 
-const PACKAGES = process.env.CONFORMANCE_PYTHON ?? join(TARGET, "debug/sdk/python");
+export const PACKAGES = process.env.CONFORMANCE_PYTHON ?? join(TARGET, "debug/sdk/python");
 const SCRIPT = join(ROOT, "tests/conformance/adapters/python_adapter.py");
 
 export const start = (context) => new AdapterProcess("python3", [SCRIPT], context, { PYTHONPATH: PACKAGES });

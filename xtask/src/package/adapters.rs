@@ -13,8 +13,8 @@ use crate::run::{at, command, run, target};
 
 const ADAPTERS: &str = "tests/conformance/adapters";
 
-/// Packs the SDKs with the library in `folder` into `folder/sdk`. Beside the packages, `python/` has
-/// the unpacked wheel, and `kotlin/` the adapter's whole class path. Checks Python's types, too.
+/// Packs the SDKs with the library in `folder` into `folder/sdk`. Beside the packages, `python/`
+/// has the unpacked wheel, and `kotlin/` the adapter's whole class path. Checks Python's types.
 ///
 /// # Errors
 ///
@@ -43,7 +43,7 @@ fn python(staging: &Staging) -> Result<()> {
 }
 
 fn kotlin(staging: &Staging) -> Result<()> {
-    // As the project's tests, the adapter is compiled by a compiler that is warm already.
+    // With the project's tests, the adapter is compiled by a compiler that is warm already.
     staging.copy(at(ADAPTERS).join("kotlin"), "kotlin/src/test/kotlin")?;
     let jar = sdk::jar(staging, &["kotlin:test-compile", "dependency:copy-dependencies"])?;
 

@@ -53,7 +53,9 @@ pub(super) fn notice(program: &str) -> Result<String> {
 /// The text for the chat SDKs' native library.
 pub(super) fn library_notice() -> Result<String> {
     let heading = "The chat SDK of Stoa is under the Apache License, Version 2.0.\n\
-                   The licences of the crates in its library follow, its own among them.\n";
+                   The licences of the crates in its library follow, its own among them.\n\
+                   UniFFI is under the MPL-2.0 (https://mozilla.org/MPL/2.0/), and its source is\n\
+                   at https://github.com/mozilla/uniffi-rs.\n";
     with_crates(vec![heading.to_owned()], "sdk-ffi")
 }
 

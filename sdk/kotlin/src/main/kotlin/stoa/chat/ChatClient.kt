@@ -83,7 +83,7 @@ class ChatClient private constructor(private val client: NativeClient) :
         return paged(view, view.current(), view::loadMore) { next() }
     }
 
-    /** Blocks until the store is closed, which [shutDown] does without blocking. Later calls throw. */
+    /** Blocks until the store is closed, which may take seconds. On a main thread, call [shutDown] instead. */
     override fun close() {
         runBlocking { shutDown() }
         scope.cancel()
