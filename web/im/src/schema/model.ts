@@ -621,8 +621,8 @@ export interface Profile {
   version?: Long;
 }
 /**
- * A user changed the profile: Sync with `peers`, or fetch it. Subscribers of the user's presence get
- * it.
+ * A user changed the profile: Sync with `peers`, or fetch it. Subscribers of the user's presence
+ * get it.
  */
 export interface ProfileChanged {
   user: string;
