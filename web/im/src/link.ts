@@ -16,6 +16,9 @@ const STEADY_MS = 5_000;
 const REQUESTS_MAX = 512;
 /** Requests under way at most, unless the server says less. */
 const IN_FLIGHT_MAX = 32;
+/** The longest `rid`. A tab that relays a frame gives it another one. */
+const RID_MAX = 2 ** 31 - 1;
+const REQUEST_TOO_LARGE = 1011;
 const RETRY_MIN_MS = 200;
 /** How often a refused request is repeated when the server invites to; messages are repeated for ever. */
 const REPEATS_MAX = 5;
@@ -90,6 +93,7 @@ export class Link {
   private tries = 0;
   private heardAt = 0;
   private inFlightMax = IN_FLIGHT_MAX;
+  private frameBytesMax = Number.POSITIVE_INFINITY;
   private rates = new RateLimits();
   private closing: Closing | undefined;
   private tokenRefused = false;
@@ -137,7 +141,7 @@ export class Link {
 
   /** Says what is not answered; nothing happens while there is no connection. */
   tell(body: Body): void {
-    if (this.state.kind === "online") this.put(this.nextRid(), body);
+    if (this.state.kind === "online" && frameBytes(body) <= this.frameBytesMax) this.put(this.nextRid(), body);
   }
 
   /** Tries now instead of after the pause, as when the network is back. */
@@ -312,6 +316,7 @@ export class Link {
     }
     this.session = connected.session;
     this.inFlightMax = Math.min(IN_FLIGHT_MAX, connected.limits?.requestsInFlight ?? IN_FLIGHT_MAX);
+    this.frameBytesMax = connected.limits?.frameBytes ?? Number.POSITIVE_INFINITY;
     this.rates = new RateLimits(connected.limits);
     this.become({ kind: "online" });
     this.later("steady", STEADY_MS, () => (this.tries = 0));
@@ -364,6 +369,14 @@ export class Link {
     while (this.state.kind === "online" && this.waiting.length > 0 && this.flying.size < this.inFlightMax) {
       const request = this.takeNext();
       if (request === undefined) return;
+
+      // The server would close the socket, and the next one too.
+      const bytes = frameBytes(request.body);
+      if (bytes > this.frameBytesMax) {
+        request.fail(new RequestError(REQUEST_TOO_LARGE, "RequestTooLarge", `The request has ${bytes} bytes, and a frame at most ${this.frameBytesMax}.`));
+        continue;
+      }
+
       request.rid = this.nextRid();
       this.flying.set(request.rid, request);
       this.put(request.rid, request.body);
@@ -392,7 +405,7 @@ export class Link {
   }
 
   private nextRid(): number {
-    this.rid = this.rid >= 2 ** 31 - 1 ? 1 : this.rid + 1;
+    this.rid = this.rid >= RID_MAX ? 1 : this.rid + 1;
     return this.rid;
   }
 
@@ -410,6 +423,10 @@ export class Link {
     this.timers.get(name)?.();
     this.timers.delete(name);
   }
+}
+
+function frameBytes(body: Body): number {
+  return new TextEncoder().encode(JSON.stringify({ rid: RID_MAX, ...body })).length;
 }
 
 function recipientOf(body: Body): string | undefined {

@@ -140,3 +140,15 @@ test("what waits is bounded", async () => {
   const all = Array.from({ length: 513 }, () => link.ask({ pull: {} }).catch((error: Error) => error.message));
   assert.equal(await all[512], "Too much waits to be sent.");
 });
+
+test("a request or a batch that fits no frame fails without reaching the socket", async () => {
+  const { host, link } = await linked();
+  host.socketNow.enter(false, { limits: { frameBytes: 100 } });
+  const rename = { profileSet: { name: "x".repeat(40) } };
+
+  await assert.rejects(link.ask({ profileSet: { name: "x".repeat(100) } }), { code: 1011, errorName: "RequestTooLarge" });
+  await assert.rejects(link.ask({ batch: { frames: [rename, rename] } }), { code: 1011 });
+  link.tell({ typing: { conversation: "x".repeat(100) } });
+  void link.ask(rename);
+  assert.deepEqual(host.socketNow.heard.slice(1), [{ rid: 2, ...rename }]);
+});

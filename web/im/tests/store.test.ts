@@ -9,13 +9,14 @@ import { Client } from "../src/client";
 import { FolderStore } from "../src/node";
 import { words } from "../src/state/log";
 import { MemoryStore, type Store } from "../src/store/store";
-import { FakeHost } from "./fake";
+import { FakeHost, type FakeSocket } from "./fake";
 
 const CHAT = "c:ada:bob";
 const DAY_MS = 86_400_000;
 
 const text = (said: string) => ({ text: { text: said } });
 const says = (seq: number, more = {}) => ({ seq: String(seq), at: "1000000", sender: "bob", content: text(`secret ${seq}`), ...more });
+const sentTexts = (socket: FakeSocket): string[] => socket.got("send").map(({ send }) => send.content.text.text);
 /** Lets everything happen that waits only for a store in memory. */
 const idle = (): Promise<void> => new Promise(setImmediate);
 const everything = async (store: Store): Promise<string> => JSON.stringify(await store.list(""));
@@ -174,6 +175,22 @@ test("a send that an outage has held up for a week is not repeated", async () =>
   assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, host.socketNow.got("send").length], ["TooOld", 0]);
 });
 
+test("a stored message that fits no frame fails, and the next one is sent", async () => {
+  const store = new MemoryStore();
+  const first = await open(store);
+  // Few enough characters, but too many bytes.
+  await first.client.queue(CHAT, text("語".repeat(400)));
+  await first.client.queue(CHAT, text("next"));
+  await first.client.close();
+
+  const { client, socket } = await open(store);
+  socket.enter(false, { limits: { frameBytes: 1_000 } });
+  await idle();
+  const [large] = client.conversation(CHAT).outgoing;
+  assert.deepEqual([large?.failureName, large?.failureCode], ["RequestTooLarge", 1011]);
+  assert.deepEqual(sentTexts(socket), ["next"]);
+});
+
 test("a message that is queued before closing is stored, and one after it fails", async () => {
   const store = new MemoryStore();
   const client = new Client({ host: new FakeHost(), url: "ws://x", user: "ada", tokens: async () => undefined, store });
@@ -222,7 +239,7 @@ test("what a closed tab has left unsent goes before what another tab writes next
   await staying.host.pass(1);
   await staying.client.queue(CHAT, text("second"));
   staying.socket.enter();
-  assert.deepEqual(staying.socket.got("send").map(({ send }) => send.content.text.text), ["first"]);
+  assert.deepEqual(sentTexts(staying.socket), ["first"]);
 });
 
 test("a folder keeps text and bytes by their keys, for one client at a time", async (context) => {
