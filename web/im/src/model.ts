@@ -124,6 +124,10 @@ export class Model {
     });
     this.sync = new Sync(context.request, {
       firstPage: () => conversations.fetchFirstPage(),
+      checked: (isReset) => {
+        if (isReset) this.outbox.failReplies();
+        this.outbox.releaseReplies();
+      },
       page: (synced) => this.applyPage(synced),
       moved: () => this.cache.touch(),
       reset: () => this.reset(),
@@ -167,6 +171,7 @@ export class Model {
     if (serverTime !== undefined) this.history.expiry.clockOffsetMs = long(serverTime) - this.context.host.now();
     this.live.rejoin();
     this.outbox.adopt();
+    if (resumed === true && this.sync.isChecked) this.outbox.releaseReplies();
     if (resumed === true) return;
 
     this.sync.restart();

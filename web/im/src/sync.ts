@@ -15,6 +15,8 @@ export interface SyncPosition {
 export interface SyncTo {
   /** Fetches the first screen, while the position is being asked for. */
   firstPage(): Promise<void>;
+  /** The server has responded. If `isReset`, the `seq`s that the client knows may now be those of other messages. */
+  checked(isReset: boolean): void;
   /** Applies a page. It must not wait for anything, so that the page and its position are stored together. */
   page(synced: Synced): void;
   /** The position has changed. */
@@ -30,6 +32,8 @@ export class Sync {
   finished = false;
   /** Whether it has caught up since `restart`. */
   isCurrent = false;
+  /** Whether the server has responded since `restart`. */
+  isChecked = false;
   hasBegun = false;
   /** Undefined until all lists are fetched. */
   position: SyncPosition | undefined;
@@ -56,6 +60,7 @@ export class Sync {
   /** A new session has begun, so pushes may have been missed. */
   restart(): void {
     this.isCurrent = false;
+    this.isChecked = false;
     this.now();
   }
 
@@ -104,6 +109,9 @@ export class Sync {
       const firstPage = position === undefined ? this.to.firstPage().catch(() => {}) : undefined;
       const from = position === undefined ? { fromNow: true } : { userSeq: String(position.userSeq), heads: position.heads };
       const synced = await this.request("sync", { ...from, limit: PAGE, peers: true });
+      this.isChecked = true;
+      // Without a position, every response is a reset.
+      this.to.checked(synced.reset === true && position !== undefined);
 
       // The lists are fetched after the position, so that whatever they miss comes with the next sync.
       if (synced.reset === true) {

@@ -175,6 +175,61 @@ test("a send that an outage has held up for a week is not repeated", async () =>
   assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, host.socketNow.got("send").length], ["TooOld", 0]);
 });
 
+test("after a reset, stored replies fail until the user resends them, and other messages do not wait", async () => {
+  const store = new MemoryStore();
+  const first = await pushed(store, [says(1)]);
+  first.socket.drop();
+  const { cmid } = await first.client.queue(CHAT, text("in a thread"), { thread: "1" });
+  await first.client.queue(CHAT, text("quoting"), { replyTo: "1" });
+  await first.client.queue("g:team", text("plain"));
+  await first.client.close();
+
+  const second = await open(store);
+  second.socket.enter();
+  assert.deepEqual(sentTexts(second.socket), ["plain"]);
+  second.socket.answer("sync", { synced: { reset: true, userSeq: "2", heads: "h0" } });
+  await idle();
+  assert.deepEqual(sentTexts(second.socket), ["plain"]);
+  await second.client.close();
+
+  const { client, socket } = await open(store);
+  socket.enter();
+  socket.answer("sync", { synced: { reset: true, userSeq: "2", heads: "h0" } });
+  await idle();
+  assert.deepEqual(client.conversation(CHAT).outgoing.map(({ failureName }) => failureName), ["HistoryReset", "HistoryReset"]);
+  void client.resend(CHAT, cmid);
+  assert.deepEqual(sentTexts(socket), ["plain", "in a thread"]);
+});
+
+for (const [session, resumed, reset, atOnce, afterSync] of [
+  ["a resumed session repeats it at once", true, false, ["yes"], ["yes"]],
+  ["a new session repeats it after the sync", false, false, [], ["yes"]],
+  ["a reset keeps it from being repeated", false, true, [], []],
+] as const) {
+  test(`when a reply has no response, ${session}`, async () => {
+    const { client, socket, host } = await pushed(new MemoryStore(), [says(1)]);
+    const reply = await client.queue(CHAT, text("yes"), { replyTo: "1" });
+    assert.deepEqual(sentTexts(socket), ["yes"]);
+    socket.drop();
+    await host.pass(1_000);
+
+    host.socketNow.enter(resumed);
+    assert.deepEqual(sentTexts(host.socketNow), atOnce);
+    if (!resumed) host.socketNow.answer("sync", { synced: { reset, userSeq: "4", heads: "h1" } });
+    await idle();
+    assert.deepEqual([sentTexts(host.socketNow), reply.failureName], [afterSync, reset ? "HistoryReset" : undefined]);
+  });
+}
+
+test("a client's very first sync fails no reply", async () => {
+  const { client, socket } = await open(new MemoryStore());
+  await client.queue(CHAT, text("yes"), { thread: "1" });
+  socket.enter();
+  socket.answer("sync", { synced: { reset: true, userSeq: "4", heads: "h1" } });
+  await idle();
+  assert.deepEqual(sentTexts(socket), ["yes"]);
+});
+
 test("a stored message that fits no frame fails, and the next one is sent", async () => {
   const store = new MemoryStore();
   const first = await open(store);

@@ -41,6 +41,8 @@ export class Outbox {
   /** Messages that have left, and whose removal from the store is not committed yet. */
   private readonly removing = new Set<string>();
   private lastOrder = 0;
+  /** A server that was restored from a backup gives known `seq`s to other messages, so replies wait for its word. */
+  private holdsReplies = true;
 
   /** `sent` is called with each message that the server has acknowledged. */
   constructor(
@@ -137,6 +139,7 @@ export class Outbox {
     if (kind === "ended" || kind === "suspended") {
       for (const { stop } of this.inFlight.values()) stop.abort();
     }
+    if (kind !== "online") this.holdReplies();
 
     for (const entry of this.entries.values()) {
       // The link would repeat a send however long it has been away.
@@ -145,6 +148,47 @@ export class Outbox {
       if (kind === "ended" && this.context.storage.hasStore) wake(entry);
       else this.sendNext(this.conversations.get(entry.conversation));
     }
+  }
+
+  /** The `seq`s that waiting replies name are known to be the server's. */
+  releaseReplies(): void {
+    if (!this.holdsReplies || this.link.state.kind !== "online") return;
+    this.holdsReplies = false;
+    for (const { conversation } of this.entries.values()) this.sendNext(this.conversations.get(conversation));
+  }
+
+  /** The `seq`s that waiting replies name may be those of other messages now, so the user decides. */
+  failReplies(): void {
+    const error = new RequestError(0, "HistoryReset", "The history was fetched anew, so this may now reply to another message.");
+
+    for (const entry of this.entries.values()) {
+      if (!isReply(entry.outgoing) || entry.outgoing.failure !== undefined) continue;
+      this.interrupt(entry);
+      this.fail(entry, error);
+      this.conversations.changed(entry.conversation);
+    }
+  }
+
+  /** Takes replies back from the link, which would repeat them on its next socket. */
+  private holdReplies(): void {
+    this.holdsReplies = true;
+    for (const entry of this.entries.values()) {
+      if (isReply(entry.outgoing) && entry.outgoing.upload === undefined) this.interrupt(entry);
+    }
+  }
+
+  /** Ends the attempt to send a message, which stays in the outbox. */
+  private interrupt({ conversation, outgoing: { cmid } }: Entry): void {
+    const flight = this.inFlight.get(conversation);
+    if (flight?.cmid !== cmid) return;
+    flight.stop.abort();
+    this.link.settleSend(cmid, new Error("It was interrupted."));
+  }
+
+  private fail(entry: Entry, error: unknown): void {
+    setFailure(entry.outgoing, error);
+    void this.save(entry);
+    wake(entry);
   }
 
   private isTooOld({ order }: Entry): boolean {
@@ -169,9 +213,10 @@ export class Outbox {
     const entry = this.entries.get(conversation.outgoing.find(({ failure }) => failure === undefined)?.cmid ?? "");
     if (entry === undefined || this.inFlight.has(conversation.id)) return;
 
-    // Without a store, a message fails with the connection, because no later run would send it.
     const { kind } = this.link.state;
-    if (kind === "ended" ? this.context.storage.hasStore : kind !== "online" && entry.outgoing.upload !== undefined) return;
+    const mustWait = entry.outgoing.upload === undefined ? this.holdsReplies && isReply(entry.outgoing) : kind !== "online";
+    // Without a store, a message fails with the connection, because no later run would send it.
+    if (kind === "ended" ? this.context.storage.hasStore : mustWait) return;
 
     const flight = { cmid: entry.outgoing.cmid, stop: new AbortController() };
     this.inFlight.set(conversation.id, flight);
@@ -193,9 +238,7 @@ export class Outbox {
       const isInterrupted = isEnded(error) ? this.context.storage.hasStore : signal.aborted || isPassing;
       if (isInterrupted || !this.entries.has(outgoing.cmid)) return;
 
-      setFailure(outgoing, error);
-      void this.save(entry);
-      wake(entry);
+      this.fail(entry, error);
     }
     this.conversations.changed(id);
   }
@@ -261,6 +304,11 @@ export class Outbox {
 /** A `cmid` is base64, whose slash would begin another level of keys. */
 function keyOf(cmid: string): string {
   return cmid.replaceAll("/", "_");
+}
+
+/** Whether a message names another one by its `seq`. */
+function isReply({ options }: Outgoing): boolean {
+  return options.thread !== undefined || options.replyTo !== undefined;
 }
 
 function tooOld(): RequestError {
