@@ -131,6 +131,20 @@ test("stored history has no hidden gap: what lies between two ranges is pulled",
   assert.equal(socket.last("pull").pull.from, "4");
 });
 
+test("search compares words as the server does", async () => {
+  const found = [
+    ["Straße", "strasse"], ["STRASSE", "straẞe"], ["ΟΔΟΣ", "οδοσ"], ["οδόστρωμα", "ΟΔΟΣ"], ["İstanbul", "istanbul"], ["Łukasz", "lukasz"],
+    ["Đà Nẵng", "da nang"], ["مَرْحَبًا", "مرحبا"], ["שָׁלוֹם", "שלום"], ["it’s", "it's"], ["Ab\u00adend", "abend"], ["ラーメン", "ﾗｰﾒﾝ"], ["Café", "café"],
+  ] as const;
+  const hits = async (said: string, sought: string): Promise<number> => {
+    const { client } = await pushed(new MemoryStore(), [says(1, { content: text(said) })]);
+    return (await client.search(sought)).length;
+  };
+
+  for (const [said, sought] of found) assert.equal(await hits(said, sought), 1, `${sought} in ${said}`);
+  assert.equal(await hits("schon", "schön"), 0);
+});
+
 test("a cache that cannot be read is dropped, and the outbox stays", async () => {
   const store = new MemoryStore();
   const first = await pushed(store, [says(1)]);
