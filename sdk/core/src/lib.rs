@@ -19,6 +19,7 @@
 //! - Every write is committed before any output that follows from it: a message before its frame, a
 //!   push before its acknowledgement, a page together with its cursor.
 //! - A conversation has one send in flight, and an upload holds its place.
+//! - No reply or read mark goes out before the socket's sync has confirmed the stored numbers.
 //! - Within a covered range, the store has every message that the user can see. Every stored
 //!   message has all changes up to its conversation's `cached_revision`.
 //! - One request for the state of conversations is in flight at a time, and what happened meanwhile

@@ -154,9 +154,8 @@ impl ChatCore {
         let found = self.outbox.find(&cmid);
         let record = found.ok_or_else(|| Error::invalid("id", "the outbox has no such message"))?;
 
-        let is_this = |purpose: &Purpose| matches!(purpose, Purpose::Send(own) if *own == cmid);
         let is_stored = matches!(record.outcome, Some(SendOutcome::Stored(_)));
-        if is_stored || self.dispatcher.purposes().any(is_this) {
+        if is_stored || self.is_in_flight(cmid) {
             return Err(Error::invalid("id", "the message has gone to the server; recall it"));
         }
 
@@ -266,6 +265,17 @@ impl ChatCore {
         }
     }
 
+    /// The numbers that waiting replies name may belong to other messages now, so the user decides.
+    pub(crate) fn fail_replies(&mut self, conversation: &str) {
+        let waiting = self.outbox.of(conversation).filter(|record| record.outcome.is_none());
+        let replies = waiting.filter(|record| is_reply(record));
+        let cmids = replies.filter_map(|record| Cmid::try_from(record.cmid.as_slice()).ok());
+
+        for cmid in cmids.filter(|cmid| !self.is_in_flight(*cmid)).collect::<Vec<_>>() {
+            self.set_outcome(cmid, Some(SendOutcome::Failed(history_reset())));
+        }
+    }
+
     /// What was stored cannot be fetched any more. What waits or has failed stays in sight.
     pub(crate) fn on_conversation_removed(&mut self, conversation: &str) {
         let has_left = ids::group_of(conversation).is_some();
@@ -310,6 +320,11 @@ impl ChatCore {
         self.outbox.of(conversation).filter(is_stored).cloned().collect()
     }
 
+    fn is_in_flight(&self, cmid: Cmid) -> bool {
+        let is_this = |purpose: &Purpose| matches!(purpose, Purpose::Send(own) if *own == cmid);
+        self.dispatcher.purposes().any(is_this)
+    }
+
     fn is_in_progress(&self, cmid: Cmid, conversation: &str) -> bool {
         self.outbox.uploading.contains(&cmid)
             || self.dispatcher.is_busy(&Lane::Send(conversation.to_owned()))
@@ -317,6 +332,10 @@ impl ChatCore {
 
     fn start_send(&mut self, cmid: Cmid, position: u64) {
         let Some(record) = self.outbox.records.get(&position) else { return };
+        if is_reply(record) && !self.sync.has_confirmed_seqs() {
+            return;
+        }
+
         let lane = Lane::Send(record.conversation.clone());
         if !self.may_start(&lane, RateClass::Send, Urgency::Foreground) {
             return;
@@ -378,6 +397,21 @@ impl ChatCore {
             self.out.push(Output::CancelUpload { cmid });
         }
         self.out.write(Write::RemoveOutgoing(Box::new(record)));
+    }
+}
+
+/// Whether a message names another by its sequence number.
+const fn is_reply(record: &OutgoingRecord) -> bool {
+    record.options.thread.is_some() || record.options.reply_to.is_some()
+}
+
+fn history_reset() -> pb::Error {
+    pb::Error {
+        name: "HistoryReset".to_owned(),
+        message: "the history was fetched anew, so this may now reply to another message; \
+                  send it again to confirm it"
+            .to_owned(),
+        ..pb::Error::default()
     }
 }
 

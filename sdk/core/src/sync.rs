@@ -47,6 +47,12 @@ impl SyncState {
         self.is_due = true;
     }
 
+    /// Whether the sequence numbers in the store are known to be the server's. One that was
+    /// restored from a backup gives them to other messages.
+    pub(crate) const fn has_confirmed_seqs(&self) -> bool {
+        self.has_synced
+    }
+
     pub(crate) const fn has_caught_up(&self) -> bool {
         self.has_synced && self.progress.lists.is_empty()
     }
@@ -196,6 +202,12 @@ impl ChatCore {
     /// Drops the cache. Its messages go too, since the changes that were missed may have hidden any
     /// of them.
     fn start_afresh(&mut self) {
+        let fetched = self.conversations.iter().filter(|record| !record.is_local);
+        for id in fetched.map(|record| record.state.id.clone()).collect::<Vec<_>>() {
+            self.fail_replies(&id);
+            self.drop_read_marks(&id);
+        }
+
         self.conversations.clear();
         self.out.write(Write::ClearCache);
         self.history.clear();

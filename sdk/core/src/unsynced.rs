@@ -120,10 +120,14 @@ impl ChatCore {
             self.conversations.ensure(conversation);
             self.update_locally(conversation, &Update::Settings(settings.clone()));
         }
+        self.drop_read_marks(conversation);
+        self.edit_unsynced(conversation, |record| record.settings = settings);
+    }
+
+    pub(crate) fn drop_read_marks(&mut self, conversation: &str) {
         self.edit_unsynced(conversation, |record| {
             record.read = None;
             record.thread_reads.clear();
-            record.settings = settings;
         });
     }
 
@@ -139,9 +143,10 @@ impl ChatCore {
                 continue;
             }
 
-            if let Some((request, purpose)) = self.unsynced.records.get(&id).and_then(next_request)
-            {
-                self.start(lane, request, purpose);
+            match self.unsynced.records.get(&id).and_then(next_request) {
+                Some((Request::Read(_), _)) if !self.sync.has_confirmed_seqs() => {}
+                Some((request, purpose)) => self.start(lane, request, purpose),
+                None => {}
             }
         }
     }

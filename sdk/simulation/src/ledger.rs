@@ -29,6 +29,14 @@ pub(crate) struct Ledger {
 }
 
 impl Ledger {
+    /// What a device has read of a conversation so far need not reach the server.
+    pub(crate) fn release_reads(&mut self, device: DeviceName, conversation: &str) {
+        self.promises.retain(|(name, promise)| match promise {
+            Promise::Read { chat, .. } => *name != device || *chat != conversation,
+            Promise::Send { .. } | Promise::Discard(_) => true,
+        });
+    }
+
     /// A text that is in no other.
     pub(crate) fn new_word(&mut self) -> String {
         let word = format!("word{}x", self.words.len());

@@ -80,7 +80,8 @@ pub enum SendState {
 pub struct Failure {
     /// The server's stable code, or 0 if the client itself gave up.
     pub code: u32,
-    /// The name of the code. The client's own are `TooOld` and `FileUnreadable`.
+    /// The name of the code. The client's own are `TooOld`, `HistoryReset`, `FileUnreadable` and
+    /// `ProxyRefused`.
     pub name: String,
     /// An explanation in English.
     pub message: String,

@@ -1,6 +1,9 @@
-//! The core's plain functions and its link. `sdk-simulation` tries the rest against the server.
+//! The core's plain functions, and single exchanges. `sdk-simulation` tries it against the server.
+#![cfg(test)]
 
+mod harness;
 mod ids;
 mod link;
 mod notification;
 mod ranges;
+mod reset;

@@ -258,6 +258,13 @@ impl Device {
             _ => true,
         });
 
+        // Read marks that still wait go with the cache whose numbers they name.
+        if writes.contains(&Write::ClearCache) {
+            for waiting in self.store.load()?.unsynced.iter().filter(|own| own.read.is_some()) {
+                outside.ledger.release_reads(self.name, &waiting.conversation);
+            }
+        }
+
         for write in &writes {
             if let Write::Outgoing(record) = write
                 && let Some(SendOutcome::Failed(error)) = &record.outcome
