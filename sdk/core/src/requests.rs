@@ -78,8 +78,9 @@ impl ChatCore {
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.respond(request.id, Ok(response));
             }
+            // A repetition may be refused just because the first attempt had its effect.
             Err(RequestError::Refused(error)) => {
-                self.respond(request.id, Err(Error::Refused { failure: error.into() }));
+                self.give_up(&request, Error::Refused { failure: error.into() });
             }
             Err(RequestError::Unknown) if !is_repeatable(&request.body) => {
                 self.respond(request.id, Err(Error::OutcomeUnknown));

@@ -6,4 +6,5 @@ mod ids;
 mod link;
 mod notification;
 mod ranges;
+mod requests;
 mod reset;
