@@ -33,7 +33,7 @@ CREATE TABLE messages (
     expires_at INTEGER,
     -- A deleted or expired message keeps its row, so that an older revision cannot bring it back.
     shown INTEGER NOT NULL,
-    -- What search finds, without case.
+    -- What search finds: folded, and once more without accents if it has any.
     text TEXT NOT NULL,
     -- The id of its uploaded file.
     file TEXT,

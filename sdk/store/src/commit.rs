@@ -14,8 +14,8 @@ use sdk_core::{
 use crate::{
     Store, StoreError,
     database::CACHE_SCHEMA,
+    folding::searchable,
     rows::{contact, decode, int, singleton},
-    search::fold_case,
 };
 
 impl Store {
@@ -228,7 +228,7 @@ impl Store {
             int(message.at),
             expires_at(message),
             is_shown,
-            fold_case(&content.plain_text()),
+            searchable(&content.plain_text()),
             file_id(&content),
             message.encode_to_vec(),
         ];

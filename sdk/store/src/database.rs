@@ -17,7 +17,7 @@ use crate::{
 pub(crate) const CACHE_SCHEMA: &str = include_str!("cache.sql");
 const OUTBOX_SCHEMA: &str = include_str!("outbox.sql");
 /// The version of `cache.sql`, kept as SQLite's `user_version`. A new file has 0.
-const CACHE_VERSION: i32 = 1;
+const CACHE_VERSION: i32 = 2;
 const STATEMENTS_CACHED: usize = 64;
 
 /// One account's chat on one device.

@@ -15,6 +15,7 @@
 mod commit;
 mod database;
 mod error;
+mod folding;
 mod lists;
 mod rows;
 mod search;

@@ -5,6 +5,7 @@ use sdk_core::model::Message;
 
 use crate::{
     Store, StoreError,
+    folding::folded,
     rows::{decode, int},
 };
 
@@ -14,8 +15,8 @@ const INDEXED_CHARS_MIN: usize = 3;
 const WORDS_MAX: usize = 64;
 
 impl Store {
-    /// The newest `count` messages that have all of `words`, without case, whole or as parts of
-    /// longer ones.
+    /// The newest `count` messages that have all of `words`, whole or as parts of longer ones.
+    /// Case does not matter, and a word without accents also matches one with them.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -25,7 +26,7 @@ impl Store {
         conversation: Option<&str>,
         count: usize,
     ) -> Result<Vec<Message>, StoreError> {
-        let words = fold_case(words);
+        let words = folded(words);
         let (long, short): (Vec<&str>, Vec<&str>) = words
             .split_whitespace()
             .take(WORDS_MAX)
@@ -61,18 +62,6 @@ impl Store {
         self.add_details(&mut messages)?;
         Ok(messages)
     }
-}
-
-/// Text as search compares it.
-pub(crate) fn fold_case(text: &str) -> String {
-    let lower = text.chars().flat_map(char::to_lowercase);
-    let folded = lower.map(|letter| match letter {
-        // It would end the text for SQLite.
-        '\0' => ' ',
-        'ς' => 'σ',
-        other => other,
-    });
-    folded.collect()
 }
 
 /// A word as FTS5's string, in which nothing is an operator.

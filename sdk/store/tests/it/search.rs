@@ -31,6 +31,32 @@ fn search_finds_parts_of_words_in_any_script_newest_first() {
 }
 
 #[test]
+fn search_folds_as_the_server_does() {
+    let finds = |text, words| {
+        let store = store_with(&[messages([message(1, text)])]);
+        texts(&store.search(words, None, 10).unwrap()) == [text]
+    };
+
+    for (text, words) in [
+        ("ラーメン", "ﾗｰﾒﾝ"),
+        ("Cafe\u{301} Bo\u{308}b", "café bob"),
+        ("한국어", "\u{1112}\u{1161}\u{11ab}"),
+        ("Việt", "viet"),
+        ("İstanbul", "istanbul"),
+        ("ёлка", "елка"),
+        ("Straße", "STRASSE"),
+        ("Łukasz in Đà Nẵng", "lukasz da nang"),
+        ("مَرْحَبًا", "مرحبا"),
+        ("שָׁלוֹם", "שלום"),
+        ("it\u{2019}s hy\u{ad}phen", "it's hyphen"),
+    ] {
+        assert!(finds(text, words), "{words} in {text}");
+    }
+    assert!(!finds("cafe", "café"));
+    assert!(!finds("café", "ecafe"));
+}
+
+#[test]
 fn search_follows_edits_and_recalls() {
     let mut store = store_with(&[messages([message(1, "apple"), message(2, "apple pie")])]);
     let edited = pb::Message { revision: 1, edits: 1, ..message(1, "pear") };
