@@ -4,7 +4,7 @@ use std::path::Path;
 
 use sdk_core::{
     Draft, Topic, ids,
-    model::{Content, Message, SendOptions, SendState, SettingsChange},
+    model::{Connection, Content, Message, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
 
@@ -78,7 +78,8 @@ impl Client {
     /// Waits until the message with this id is stored or discarded, however long that takes.
     ///
     /// # Errors
-    /// [`Error::Refused`] if it has failed.
+    /// [`Error::Refused`] if it has failed, and [`Error::Ended`] if the client has stopped
+    /// connecting. The message stays in the outbox.
     pub async fn wait_until_sent(&self, id: &str) -> Result<(), Error> {
         let cmid = ids::parse_cmid(id)?;
         let found = self.call(move |driver| driver.read(|session| session.store.outgoing(cmid)));
@@ -86,16 +87,20 @@ impl Client {
 
         let states = self.observe(Lookup {
             key: cmid,
-            topics: vec![Topic::Messages(message.conversation)],
-            read: |cmid, session| Ok(session.store.outgoing(*cmid)?.map(|message| message.state)),
+            topics: vec![Topic::Messages(message.conversation), Topic::Status],
+            read: |cmid, session| {
+                let state = session.store.outgoing(*cmid)?.map(|message| message.state);
+                Ok((state, session.core.status().connection))
+            },
             add_interests: |_, _, _| {},
         });
         let states = states.await?;
         loop {
             match states.next().await.ok_or(Error::Closed)? {
-                None | Some(SendState::Sent) => return Ok(()),
-                Some(SendState::Failed { failure }) => return Err(Error::Refused { failure }),
-                Some(SendState::Uploading { .. } | SendState::Sending) => {}
+                (None | Some(SendState::Sent), _) => return Ok(()),
+                (Some(SendState::Failed { failure }), _) => return Err(Error::Refused { failure }),
+                (_, Connection::Ended { reason }) => return Err(Error::Ended { reason }),
+                (Some(SendState::Uploading { .. } | SendState::Sending), _) => {}
             }
         }
     }

@@ -131,6 +131,10 @@ fn a_back_end_that_says_logged_out_ends_the_connection() {
     assert_eq!(wait(client.recall(CHAT, 1)), Err(Error::Ended { reason: EndReason::LoggedOut }));
     assert_eq!(client.last_failure(), Some(Error::Ended { reason: EndReason::LoggedOut }));
 
+    let id = wait(client.send_text(CHAT, "stays")).unwrap();
+    let sent = wait(client.wait_until_sent(&id));
+    assert_eq!(sent, Err(Error::Ended { reason: EndReason::LoggedOut }));
+
     // Without a token, the push target cannot be removed.
     assert_eq!(wait(client.log_out()), Err(Error::Ended { reason: EndReason::LoggedOut }));
     assert!(!folder.path().join("account-616461").exists());
