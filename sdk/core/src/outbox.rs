@@ -20,7 +20,9 @@ use crate::{
 /// How many messages may wait, failed ones included.
 pub const OUTBOX_MAX: usize = 1_000;
 const UPLOADS_MAX: usize = 2;
-const UPLOAD_RETRY_AFTER: Duration = Duration::from_secs(2);
+/// The pause after an interrupted upload. It doubles each time, up to the longest.
+const UPLOAD_PAUSE_FIRST: Duration = Duration::from_secs(2);
+const UPLOAD_PAUSE_LONGEST: Duration = Duration::from_secs(30);
 /// The server remembers a `cmid` for a week. An older message might be stored twice, so it waits
 /// for the user; a day is left for clocks that differ.
 const AGE_MAX_MS: u64 = 6 * 24 * 60 * 60 * 1_000;
@@ -60,12 +62,14 @@ pub(crate) struct Outbox {
     /// By position.
     records: BTreeMap<u64, OutgoingRecord>,
     uploading: BTreeSet<Cmid>,
+    /// The last pause of each upload that was interrupted.
+    upload_pauses: BTreeMap<Cmid, Duration>,
 }
 
 impl Outbox {
     pub(crate) fn new(records: Vec<OutgoingRecord>) -> Self {
         let records = records.into_iter().map(|record| (record.position, record)).collect();
-        Self { records, uploading: BTreeSet::new() }
+        Self { records, uploading: BTreeSet::new(), upload_pauses: BTreeMap::new() }
     }
 
     pub(crate) fn find(&self, cmid: &[u8]) -> Option<&OutgoingRecord> {
@@ -74,6 +78,12 @@ impl Outbox {
 
     fn of<'a>(&'a self, conversation: &'a str) -> impl Iterator<Item = &'a OutgoingRecord> {
         self.records.values().filter(move |record| record.conversation == conversation)
+    }
+
+    fn next_upload_pause(&mut self, cmid: Cmid) -> Duration {
+        let pause = self.upload_pauses.entry(cmid).or_default();
+        *pause = (*pause * 2).clamp(UPLOAD_PAUSE_FIRST, UPLOAD_PAUSE_LONGEST);
+        *pause
     }
 
     fn next_position(&self) -> u64 {
@@ -186,7 +196,8 @@ impl ChatCore {
             UploadOutcome::Done(content) => record.content = Some(*content),
             UploadOutcome::Failed(error) => record.outcome = Some(SendOutcome::Failed(error)),
             UploadOutcome::Interrupted => {
-                return self.pause(Lane::Upload(cmid), UPLOAD_RETRY_AFTER);
+                let pause = self.outbox.next_upload_pause(cmid);
+                return self.pause(Lane::Upload(cmid), pause);
             }
         }
         self.save_outgoing(record);
@@ -392,9 +403,11 @@ impl ChatCore {
 
     fn remove_outgoing(&mut self, position: u64) {
         let Some(record) = self.outbox.records.remove(&position) else { return };
-        let cmid = Cmid::try_from(record.cmid.as_slice()).ok();
-        if let Some(cmid) = cmid.filter(|cmid| self.outbox.uploading.remove(cmid)) {
-            self.out.push(Output::CancelUpload { cmid });
+        if let Ok(cmid) = Cmid::try_from(record.cmid.as_slice()) {
+            self.outbox.upload_pauses.remove(&cmid);
+            if self.outbox.uploading.remove(&cmid) {
+                self.out.push(Output::CancelUpload { cmid });
+            }
         }
         self.out.write(Write::RemoveOutgoing(Box::new(record)));
     }

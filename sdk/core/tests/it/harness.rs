@@ -46,7 +46,12 @@ impl Harness {
         self.unanswered.clear();
 
         let limits = Some(pb::Limits { requests_in_flight: 64, ..pb::Limits::default() });
-        let connected = pb::Connected { user: "ada".into(), limits, ..pb::Connected::default() };
+        let connected = pb::Connected {
+            user: "ada".into(),
+            limits,
+            ping_every_ms: u32::MAX,
+            ..pb::Connected::default()
+        };
         self.answer(|own| matches!(own, Request::Connect(_)), Response::Connected(connected));
     }
 

@@ -8,3 +8,4 @@ mod notification;
 mod ranges;
 mod requests;
 mod reset;
+mod uploads;

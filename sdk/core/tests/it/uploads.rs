@@ -1,0 +1,28 @@
+//! When an upload is tried again.
+
+use std::time::Duration;
+
+use sdk_core::{Draft, Output, UploadOutcome, model::SendOptions, pb};
+
+use crate::harness::{CHAT, Harness};
+
+#[test]
+fn the_pause_after_an_interruption_doubles_up_to_half_a_minute() {
+    let mut client = Harness::with_chat(pb::Conversation::default());
+    let file = Draft::File { name: "note.txt".to_owned(), bytes: 1 };
+    client.core.send(client.now, [1; 16], CHAT, file, SendOptions::default()).unwrap();
+    client.connect();
+    client.answer_sync(pb::Synced::default());
+
+    let mut attempts = Vec::new();
+    for second in 0..100 {
+        client.now.uptime = Duration::from_secs(second);
+        client.run();
+
+        if client.outputs.drain(..).any(|output| matches!(output, Output::Upload { .. })) {
+            attempts.push(second);
+            client.core.handle_upload(client.now, [1; 16], UploadOutcome::Interrupted);
+        }
+    }
+    assert_eq!(attempts, [0, 2, 6, 14, 30, 60, 90]);
+}
