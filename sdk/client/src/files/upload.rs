@@ -23,6 +23,9 @@ use crate::{Error, error::code, folder, server, tokens::Tokens};
 const CHUNK_BYTES: u64 = 1_000_000;
 /// The server keeps what has arrived by then, so a slow link gets on too.
 const CHUNK_TIMEOUT: Duration = Duration::from_mins(1);
+/// Up to this size, beginning again is quicker than the minute for which the cluster waits for a
+/// node that holds an incomplete upload.
+const RESTART_BYTES_MAX: u64 = 4_000_000;
 
 /// What an upload reports.
 #[derive(Debug)]
@@ -81,12 +84,15 @@ impl Upload {
         super::describe(&self.tokens, &id).await
     }
 
-    /// The id and offset of the earlier upload, if the server still has it.
+    /// The id and offset of the earlier upload, if it can go on.
     async fn find(&self) -> Result<Option<(String, u64)>, Error> {
         let Some(id) = &self.record.id else { return Ok(None) };
         let response = self.tokens.send(self.tus(Method::HEAD, &["uploads", id]).await?).await?;
-        if let StatusCode::NOT_FOUND | StatusCode::GONE = response.status() {
-            return Ok(None);
+        let is_small = self.record.bytes <= RESTART_BYTES_MAX;
+        match response.status() {
+            StatusCode::NOT_FOUND | StatusCode::GONE => return Ok(None),
+            StatusCode::SERVICE_UNAVAILABLE if is_small => return Ok(None),
+            _ => {}
         }
 
         let offset = header_text(&server::check(response).await?, "Upload-Offset")?;

@@ -1,5 +1,7 @@
-//! The client without a server, and without a runtime of the caller's.
+//! The client without a real server, and without a runtime of the caller's.
 #![cfg(test)]
+
+mod uploads;
 
 use std::{
     fs,
@@ -17,7 +19,7 @@ use sdk_client::{
 use tempfile::TempDir;
 
 const CHAT: &str = "c:ada:bob";
-/// No test gets a token, so nothing connects to it.
+/// No test that uses it gets a token, so nothing connects to it.
 const URL: &str = "http://127.0.0.1:7880";
 
 /// A back end that always answers the same.
