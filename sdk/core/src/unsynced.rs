@@ -39,36 +39,53 @@ impl UnsyncedChanges {
         record.read.map(Update::read).into_iter().chain(settings).collect()
     }
 
+    pub(crate) fn has_thread_reads(&self, conversation: &str) -> bool {
+        self.records.get(conversation).is_some_and(|record| !record.thread_reads.is_empty())
+    }
+
     pub(crate) fn thread_read(&self, conversation: &str, root: u64) -> Option<u64> {
         self.records.get(conversation)?.thread_reads.get(&root).copied()
     }
 }
 
 impl ChatCore {
-    /// Marks a conversation as read up to `seq`, or else to its end. With `thread`, it marks only
-    /// the replies in the thread of that root.
-    pub fn mark_read(&mut self, conversation: &str, thread: Option<u64>, seq: Option<u64>) {
+    /// Marks a conversation as read up to `seq`, or else to its end.
+    pub fn mark_read(&mut self, conversation: &str, seq: Option<u64>) {
         let Some(known) = self.conversations.get(conversation) else { return };
-        let head = known.state.head;
-        let seq = seq.map_or(head, |seq| seq.min(head));
+        let seq = seq.unwrap_or(u64::MAX).min(known.state.head);
 
-        match thread {
-            Some(root) => {
-                self.edit_unsynced(conversation, |record| {
-                    let read = record.thread_reads.entry(root).or_default();
-                    *read = seq.max(*read);
-                });
-                if seq == head {
-                    let conversation = conversation.to_owned();
-                    self.out.write(Write::ReadThread { conversation, root });
-                }
-            }
-            None if seq > known.state.read => {
-                self.edit_unsynced(conversation, |record| record.read = Some(seq));
-                self.update_locally(conversation, &Update::read(seq));
-            }
-            None => {}
+        if seq > known.state.read {
+            self.edit_unsynced(conversation, |record| record.read = Some(seq));
+            self.update_locally(conversation, &Update::read(seq));
         }
+    }
+
+    /// Marks the replies in a thread as read up to `seq`, or else all. `stored` is the thread as the
+    /// store has it: without it, or for a part of its replies, only the server can count anew.
+    pub fn mark_thread_read(
+        &mut self,
+        thread: ThreadId,
+        seq: Option<u64>,
+        stored: Option<pb::Thread>,
+    ) {
+        let ThreadId { conversation, root } = thread;
+        let Some(known) = self.conversations.get(&conversation) else { return };
+        let head = known.state.head;
+        let seq = seq.unwrap_or(u64::MAX).min(head);
+
+        self.edit_unsynced(&conversation, |record| {
+            let read = record.thread_reads.entry(root).or_default();
+            *read = seq.max(*read);
+        });
+
+        let Some(pb::Thread { summary, unread, following, .. }) = stored else { return };
+        if seq < summary.map_or(head, |summary| summary.last_seq.min(head)) {
+            return;
+        }
+        if following && let Some(record) = self.conversations.edit(&conversation) {
+            record.state.thread_unread = record.state.thread_unread.saturating_sub(unread);
+        }
+        self.out.write(Write::ReadThread { conversation, root });
     }
 
     /// Changes the user's settings of a conversation. Those of a private conversation that has not
@@ -159,6 +176,8 @@ impl ChatCore {
             (Err(RequestError::Refused(_)), None) => self.conversations.mark_stale(id),
             (_, Some(root)) => {
                 self.threads.invalidate(&ThreadId { conversation: id.clone(), root });
+                // The count of unread replies was only the client's estimate.
+                self.conversations.mark_stale(id);
             }
         }
 

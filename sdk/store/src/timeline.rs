@@ -82,11 +82,11 @@ impl Store {
         Ok(ThreadList { conversation: conversation.to_owned(), threads, has_more })
     }
 
-    pub(crate) fn thread(
-        &self,
-        conversation: &str,
-        root: u64,
-    ) -> Result<Option<pb::Thread>, StoreError> {
+    /// A thread's state, if a view has had it fetched.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn thread(&self, conversation: &str, root: u64) -> Result<Option<pb::Thread>, StoreError> {
         let sql = "SELECT record FROM threads WHERE conversation = ? AND root = ?";
         self.record(sql, (conversation, int(root)))
     }

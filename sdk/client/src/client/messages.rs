@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use sdk_core::{
-    Draft, Topic, ids,
+    Draft, ThreadId, Topic, ids,
     model::{Connection, Content, Message, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
@@ -134,8 +134,14 @@ impl Client {
         seq: Option<u64>,
     ) -> Result<(), Error> {
         let conversation = self.checked(conversation)?;
-        self.act(move |core, _| {
-            core.mark_read(&conversation, thread, seq);
+        self.call(move |driver| {
+            if let Some(root) = thread {
+                let stored = driver.read(|session| session.store.thread(&conversation, root))?;
+                let thread = ThreadId { conversation, root };
+                driver.session()?.core.mark_thread_read(thread, seq, stored);
+            } else {
+                driver.session()?.core.mark_read(&conversation, seq);
+            }
             Ok(())
         })
         .await

@@ -172,6 +172,10 @@ impl ChatCore {
         updates
             .push(Update::PeerCursors { read: before.peer_read, delivered: before.peer_delivered });
         updates.iter().for_each(|update| update.apply(&self.user, record));
+        if self.unsynced.has_thread_reads(&id) {
+            // It may still count what the user has read. Another follows the confirmation.
+            record.state.thread_unread = record.state.thread_unread.min(before.thread_unread);
+        }
 
         let has_gone_back = has_gone_back(&before, &record.state);
         let is_widened = record.state.first_visible < before.first_visible;

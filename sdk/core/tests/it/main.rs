@@ -8,4 +8,5 @@ mod notification;
 mod ranges;
 mod requests;
 mod reset;
+mod threads;
 mod uploads;

@@ -24,7 +24,7 @@ fn reconnected() -> Harness {
     send(&mut client, 1, in_thread());
     send(&mut client, 2, SendOptions { reply_to: Some(3), ..SendOptions::default() });
     send(&mut client, 3, SendOptions::default());
-    client.core.mark_read(CHAT, None, None);
+    client.core.mark_read(CHAT, None);
     client.connect();
     client
 }

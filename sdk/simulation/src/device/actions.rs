@@ -1,7 +1,7 @@
 //! A user's actions, as calls of the core.
 
 use sdk_core::{
-    Draft,
+    Draft, ThreadId,
     ids::{self, Cmid},
     model::{Content, Message, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request},
@@ -77,10 +77,13 @@ impl Device {
                 application.promise = core.discard(cmid).ok().map(|()| Promise::Discard(cmid));
             }
             (Action::Read(chat, _), Some(seq), _) => {
-                core.mark_read(chat, None, Some(seq));
+                core.mark_read(chat, Some(seq));
                 application.promise = Some(Promise::Read { chat, seq });
             }
-            (Action::ReadThread(chat, _), Some(root), _) => core.mark_read(chat, Some(root), None),
+            (Action::ReadThread(chat, _), Some(root), _) => {
+                let thread = ThreadId { conversation: chat.to_owned(), root };
+                core.mark_thread_read(thread, None, self.store.thread(chat, root)?);
+            }
             (Action::WriteDraft(chat), ..) => {
                 let draft = Some(format!("draft {}", outside.agenda.unique()));
                 core.change_settings(chat, SettingsChange { draft, ..SettingsChange::default() })?;
