@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use parking_lot::RwLock;
 use sdk_core::{
     Config, ids,
     model::{Connection, Event, Status},
@@ -28,6 +29,9 @@ const JOBS_MAX: usize = 256;
 const EVENTS_MAX: usize = 256;
 /// After the store has failed, it is opened again this much later.
 const REOPEN_AFTER: Duration = Duration::from_secs(2);
+
+/// Each client's thread holds it for reading.
+static THREADS: RwLock<()> = RwLock::new(());
 
 /// A call of the application.
 pub(crate) type Job = Box<dyn FnOnce(&mut Driver) + Send>;
@@ -83,12 +87,19 @@ pub(crate) async fn start(options: Options, login: Login) -> Result<Handle, Erro
 
     // The runtime is made on its thread, because it cannot be dropped inside the caller's.
     std::thread::Builder::new().name("stoa-chat".to_owned()).spawn(|| {
+        let _running = THREADS.read();
         match runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => runtime.block_on(run()),
             Err(error) => tracing::error!(%error, "the chat's runtime did not start"),
         }
     })?;
     opened.await.map_err(|_| Error::Closed)?
+}
+
+/// Blocks until the threads of all clients have ended, or for at most `timeout`. A thread outlives
+/// the call that it answered last by a moment, and an interpreter that it calls must outlive it.
+pub fn wait_for_threads(timeout: Duration) {
+    drop(THREADS.try_write_for(timeout));
 }
 
 /// Runs a job, and returns its result once its writes are committed.

@@ -37,6 +37,7 @@ pub use crate::{
     client::{
         Client, GroupChange, MemberFailure, MemberPage, ProfileChange, PushTarget, SearchPage,
     },
+    driver::wait_for_threads,
     error::Error,
     login::{FileLoginStorage, Login, LoginStorage, TokenProvider},
     options::Options,

@@ -11,6 +11,8 @@ mod model;
 mod people;
 mod views;
 
+use std::time::Duration;
+
 use sdk_client::{Error as ChatError, Notification, ids};
 
 uniffi::setup_scaffolding!();
@@ -25,6 +27,12 @@ fn private_conversation(user: &str, peer: &str) -> String {
 #[uniffi::export]
 fn group_conversation(group: &str) -> String {
     ids::group_conversation(group)
+}
+
+/// Waits up to two seconds for the threads of closed clients. Python does so when it exits.
+#[uniffi::export]
+fn wait_for_threads() {
+    sdk_client::wait_for_threads(Duration::from_secs(2));
 }
 
 /// Reads the payload of a push notification. It needs no client and no store.

@@ -1,6 +1,7 @@
 """Context managers and asynchronous iterators for the generated client."""
 
 import asyncio
+import atexit
 import contextlib
 import dataclasses
 import os
@@ -12,6 +13,9 @@ from . import _native as native
 Value = TypeVar("Value", covariant=True)
 
 PAGE = 50
+
+# A thread that is still in a callback when the interpreter ends would abort the process.
+atexit.register(native.wait_for_threads)
 
 # The generated `repr` shows no fields, and lists print their items with it.
 for _record in vars(native).values():

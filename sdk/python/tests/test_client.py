@@ -2,6 +2,7 @@
 
 import asyncio
 import pathlib
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -129,6 +130,11 @@ class PythonSdk(unittest.IsolatedAsyncioTestCase):
         async with self.open("ada", token=token):
             await called.wait()
         await cancelled.wait()
+
+    def test_the_interpreter_outlives_the_last_callback(self):
+        program = pathlib.Path(__file__).with_name("slow_callback.py")
+        ended = subprocess.run([sys.executable, program, self.folder, URL], capture_output=True, text=True, check=True)
+        self.assertEqual(ended.stdout, "refused\nreturned: True\n")
 
 
 unittest.main()

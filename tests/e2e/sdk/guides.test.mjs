@@ -66,11 +66,11 @@ scenario("the npm tarball runs the bot of its README", {}, async ({ later }) => 
 scenario("the wheel runs the bot of its guide, whose types are right", {}, async ({ later }) => {
   const guide = "docs/chat/sdk-python.md";
   const [install, run] = codeBlocks(guide, "sh");
-  const [bot, view] = codeBlocks(guide, "python");
-  const indented = view.replaceAll(/^(?=.)/gm, "    ");
+  const [bot, ...parts] = codeBlocks(guide, "python");
+  const indented = parts.join("\n").replaceAll(/^(?=.)/gm, "    ");
   const files = {
     "echo.py": bot,
-    "view.py": `from stoa_chat import ChatClient\n\nasync def show(client: ChatClient) -> None:\n${indented}`,
+    "parts.py": `import time\nfrom stoa_chat import ChatClient, Content\n\nasync def show(client: ChatClient) -> None:\n${indented}`,
   };
 
   const cwd = await followGuide({ ending: ".whl", files, install, run }, later);
