@@ -43,8 +43,9 @@ export function placeFor(shown: Message[], message: Message): number {
 export function splitLinks(text: string): Piece[] {
   const pieces: Piece[] = [];
   let end = 0;
-  for (const match of text.matchAll(/https?:\/\/[^\s<>"]+/g)) {
-    const url = match[0].replace(/[.,;:!?)\]'"]+$/, "");
+  // Brackets belong to an address in pairs. Chinese and Japanese have no space after their punctuation.
+  for (const match of text.matchAll(/https?:\/\/(\([^\s<>"()]*\)|[^\s<>"()、。，！？（）])+/gi)) {
+    const url = match[0].replace(/[.,;:!?\]']+$/, "");
     if (!URL.canParse(url)) continue;
     if (match.index > end) pieces.push({ text: text.slice(end, match.index), href: undefined });
     pieces.push({ text: url, href: url });

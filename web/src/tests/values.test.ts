@@ -47,6 +47,13 @@ test("links become links, and nothing else does", () => {
   assert.deepEqual(splitLinks(""), []);
 });
 
+test("a link keeps its own brackets, ends at a CJK full stop, and may be in capitals", () => {
+  const links = (text: string) => splitLinks(text).flatMap(({ href }) => href ?? []);
+  assert.deepEqual(links("(https://example.com/a_(b)) (https://example.com/c)."), ["https://example.com/a_(b)", "https://example.com/c"]);
+  assert.deepEqual(links("https://例え.jp/パス。次は（https://example.com/d）"), ["https://例え.jp/パス", "https://example.com/d"]);
+  assert.deepEqual(links("HTTPS://EXAMPLE.COM/A"), ["HTTPS://EXAMPLE.COM/A"]);
+});
+
 test("a message is trimmed and bounded; empty is none", () => {
   assert.equal(tidyMessage("  \n "), undefined);
   assert.equal(tidyMessage(` ${"x".repeat(5000)}`)?.length, 2000);
