@@ -193,6 +193,7 @@ export class ThreadView {
     }
     this.following = false;
     this.root = this.conversation.log?.messages.find((message) => message.seq === seq)?.thread;
+    this.compose.moveTo(this.root);
     this.render();
     const found = this.log.querySelector(`[data-seq="${seq}"]`);
     if (found === null) return this.fail(t("tooFarBack"));
@@ -235,6 +236,7 @@ export class ThreadView {
   /** Shows the thread of a message, or without one the conversation. */
   private openThread(root: number | undefined): void {
     this.root = root;
+    this.compose.moveTo(root);
     this.unfolded = 0;
     this.more = true;
     this.toEnd();

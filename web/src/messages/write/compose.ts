@@ -20,6 +20,9 @@ import { t as common } from "../../words/common";
 const CHARS_MAX = 4_000;
 const MATCHES_MAX = 6;
 
+/** What was begun in threads, by their roots. The server has one draft for each conversation, and none for threads. */
+const threadDrafts = new WeakMap<Conversation, Map<number, string>>();
+
 /** What becomes of what is written. */
 export interface ComposeActions {
   send: (content: Content, options: Options) => void;
@@ -41,6 +44,8 @@ export class Compose {
   private readonly tray = new Tray(() => this.focus());
   private recorder: Recorder | undefined;
   private readonly form: HTMLFormElement;
+  /** The root of the thread that is written in. */
+  private root: number | undefined;
   private replying: Message | undefined;
   private editing: Message | undefined;
   /** What was being written when a change of an earlier message began. */
@@ -80,6 +85,15 @@ export class Compose {
     this.actions.fail(files.length > room ? t("tooManyFiles", { count: UPLOADS_MAX }) : "");
     show(this.attach, false);
     if (!isTouch()) this.focus();
+  }
+
+  /** Goes on in a thread, or without one in the conversation. What was begun stays where it was written. */
+  moveTo(root: number | undefined): void {
+    if (root === this.root) return;
+    this.plain();
+    this.root = root;
+    this.input.value = root === undefined ? this.conversation.draft : (threadDrafts.get(this.conversation)?.get(root) ?? "");
+    this.grow();
   }
 
   /** Answers a message. */
@@ -149,10 +163,16 @@ export class Compose {
     this.input.value = "";
     this.plain();
     this.grow();
-    this.client.settings.draft(this.conversation.id, this.input.value);
+    this.saveDraft(this.input.value);
     this.actions.fail("");
     if (editing !== undefined) this.actions.edit(editing, { text: { text } });
     else if (text !== "") this.actions.send({ text: { text } }, options);
+  }
+
+  private saveDraft(text: string): void {
+    const { conversation, root } = this;
+    if (root === undefined) this.client.settings.draft(conversation.id, text);
+    else threadDrafts.set(conversation, (threadDrafts.get(conversation) ?? new Map()).set(root, text));
   }
 
   private async record(): Promise<void> {
@@ -206,7 +226,7 @@ export class Compose {
     this.grow();
     const { value } = this.input;
     this.client.typing(this.conversation.id, value !== "");
-    if (this.editing === undefined) this.client.settings.draft(this.conversation.id, value.trim() === "" ? "" : value);
+    if (this.editing === undefined) this.saveDraft(value.trim() === "" ? "" : value);
     const begun = mentionAt(value, this.input.selectionStart)?.toLowerCase();
     if (begun === undefined || this.members.length === 0) return this.offer([]);
     const fits = (user: string) => user.toLowerCase().startsWith(begun) || this.client.name(user).toLowerCase().startsWith(begun);
