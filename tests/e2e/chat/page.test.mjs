@@ -153,6 +153,13 @@ scenario("the page opens without its node, sends what was written then, and logg
     await desk.hears("Page 12");
     await desk.page.reload();
     await desk.hears("Page 12");
+
+    await desk.page.type("input[type=search]", "homework\n");
+    await desk.reads("Is there homework?", ".search-pane");
+
+    const question = new Promise((done) => desk.page.once("dialog", (dialog) => dialog.dismiss().then(() => done(dialog.message()))));
+    await desk.press("Log out");
+    assert.equal(await question, "Log out and erase 1 unsent message?");
   } finally {
     await shared.node.spawn();
   }
@@ -189,8 +196,28 @@ scenario("replies stay in their thread, which has an unread count of its own", s
   await desk.hears("2 replies");
   await inspect(desk, "thread");
 
+  const written = () => desk.page.$eval(".compose textarea", (field) => field.value);
+  await desk.page.type(".compose textarea", "For example");
   await desk.press("Back to the conversation");
   assert.equal(await desk.times("A verb as a noun"), 0);
+  assert.equal(await written(), "");
+  await desk.press("2 replies", ".said-log");
+  assert.equal(await written(), "For example");
+});
+
+extended("a login that the server ends is explained, with the count of the unsent messages", shared, async ({ later }) => {
+  const { teacher, pupil, chat } = await accounts();
+  await say(pupil, chat, "Is there homework?");
+  await as(pupil, "PUT", `/blocks/${teacher}`, {});
+  const desk = await visit(teacher, later);
+  await desk.openChat(pupil);
+  await desk.say("Page 12");
+  await desk.page.waitForSelector("[data-tick=failed]");
+
+  const token = await desk.page.evaluate(() => JSON.parse(localStorage.getItem("stoa.login")).accessToken);
+  await ok(shared.node, "DELETE", "/sessions/current", { token });
+  await desk.reads("Your login has ended.");
+  await desk.reads("1 unsent message was erased.");
 });
 
 scenario("a call rings on two devices, is declined, then answered on one, and ends when both have left", shared, async ({ later }) => {

@@ -1,6 +1,6 @@
 // Message search across the user's conversations.
 
-import { readMessage, type Client } from "@stoa/im";
+import { readMessage, type Client, type Message } from "@stoa/im";
 import { h, setText, show } from "../core/dom";
 import { lineParts } from "../core/parts";
 import { excerpt, messageText, title, when } from "./format";
@@ -9,6 +9,7 @@ import { t } from "../words/messages";
 import { failureText } from "./failure";
 
 const PAGE = 30;
+const STORED_MAX = 200;
 /** The server looks through some thousand messages at a time; it is asked this often for one press. */
 const QUESTIONS_MAX = 30;
 
@@ -58,7 +59,17 @@ export class SearchView {
     this.tell("");
     show(this.more, false);
     this.changed();
-    if (this.active) await this.page();
+    if (this.active) await (this.client.state.kind === "online" ? this.page() : this.showStored());
+  }
+
+  /** Without a connection, the newest hits on this device stand in for the server's. */
+  private async showStored(): Promise<void> {
+    const { words } = this;
+    const found = await this.client.search(words);
+    if (words !== this.words) return;
+
+    this.rows.replaceChildren(...found.slice(0, STORED_MAX).map(({ conversation, message }) => this.row(conversation, message)));
+    this.tell(t("storedOnly"));
   }
 
   private async page(): Promise<void> {
@@ -70,7 +81,7 @@ export class SearchView {
       for (let asked = 0; asked < QUESTIONS_MAX && this.rows.childElementCount - before < PAGE; asked += 1) {
         const found = await this.client.ask<Found>({ search: { words, after: this.next, limit: PAGE } });
         if (words !== this.words) return;
-        this.rows.append(...(found.messages ?? []).map(({ conversation, message }) => this.row(conversation, message)));
+        this.rows.append(...(found.messages ?? []).map(({ conversation, message }) => this.row(conversation, readMessage(message))));
         this.next = found.next ?? "";
         if (this.next === "") break;
       }
@@ -83,11 +94,10 @@ export class SearchView {
     }
   }
 
-  private row(id: string, wire: Parameters<typeof readMessage>[0]): HTMLElement {
+  private row(id: string, message: Message): HTMLElement {
     const { client } = this;
     const conversation = client.conversation(id);
     const called = (user: string) => client.name(user);
-    const message = readMessage(wire);
     const { group, peer } = conversation;
     const name = title(conversation, group === undefined ? undefined : client.group(group)?.name, called);
     const button = h(

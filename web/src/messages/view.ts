@@ -5,6 +5,7 @@ import { ownBase } from "../core/base";
 import { brandName } from "../core/brand";
 import { h, setAttr, setText, show } from "../core/dom";
 import { brand } from "../core/parts";
+import type { Problem } from "../core/problem";
 import { withWords } from "../core/words";
 import filesCss from "../style/files.css" with { type: "text" };
 import listCss from "../style/messages.css" with { type: "text" };
@@ -51,17 +52,17 @@ export class MessagesView {
   }
 
   /** Shows the messages of who is logged in here, perhaps from another tab, or else the form. */
-  private begin(): void {
+  private begin(notice?: Problem): void {
     this.desk?.close();
     this.desk = undefined;
     const login = keptLogIn();
     if (login !== undefined) return this.show(login);
     document.title = brandName();
-    this.element.replaceChildren(this.style, enterView(enter, (login) => this.show(login)));
+    this.element.replaceChildren(this.style, enterView(enter, (login) => this.show(login), notice));
   }
 
   private show(login: LogIn): void {
-    this.desk = new Desk(login.user, () => this.begin());
+    this.desk = new Desk(login.user, (notice) => this.begin(notice));
     this.element.replaceChildren(this.style, this.desk.element);
   }
 }
@@ -108,7 +109,7 @@ class Desk {
 
   constructor(
     user: string,
-    private readonly gone: () => void,
+    private readonly gone: (notice?: Problem) => void,
   ) {
     const store = new IndexedDbStore(ownBase(), user);
     this.client = new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
@@ -130,6 +131,9 @@ class Desk {
     });
     this.notice.append(this.noticeText, this.noticeButton);
     const out = iconButton("out", t("logOut"), () => {
+      const count = this.unsentCount();
+      if (count > 0 && !confirm(t("logOutUnsent", { count }))) return;
+
       // The next user of this browser begins at the list.
       browsing.replace(MESSAGES_HASH);
       this.logOut();
@@ -182,12 +186,22 @@ class Desk {
     if (document.activeElement === document.body && !this.list.focus(id)) this.newButton.focus();
   }
 
-  private logOut(): void {
+  private unsentCount(): number {
+    return [...this.client.conversations.values()].reduce((sum, { outgoing }) => sum + outgoing.length, 0);
+  }
+
+  /** The server or another tab has ended the login. The device may be a lost one, so nothing stays on it. */
+  private onLoginEnded(): void {
+    const count = this.unsentCount();
+    this.logOut({ title: t("loginEnded"), advice: count > 0 ? t("unsentErased", { count }) : "" });
+  }
+
+  private logOut(notice?: Problem): void {
     if (this.isLoggingOut) return;
     this.isLoggingOut = true;
 
     void this.notifier.stop();
-    void leave(this.client.user).then(this.gone);
+    void leave(this.client.user).then(() => this.gone(notice));
     // A store that does not respond must not keep the messages on the screen.
     this.client.erase().catch(() => {});
   }
@@ -263,7 +277,7 @@ class Desk {
   private renderState(): void {
     const { state, ready } = this.client;
     if (this.isLoggingOut) return;
-    if (state.kind === "ended" && (state.reason === "loggedOut" || state.reason === "disabled")) return this.logOut();
+    if (state.kind === "ended" && (state.reason === "loggedOut" || state.reason === "disabled")) return this.onLoginEnded();
     const text = stateText(state, ready);
     setText(this.noticeText, text);
     show(this.notice, text !== "");

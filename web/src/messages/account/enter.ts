@@ -3,17 +3,22 @@
 import type { LogIn } from "@stoa/im";
 import { h, setText } from "../../core/dom";
 import { brand, field, footer, problemBox, showProblem } from "../../core/parts";
+import type { Problem } from "../../core/problem";
 import { withWords } from "../../core/words";
 import { problemOf, userInput } from "./fields";
 import { keptLogIn, offeredCodes, type Codes } from "./login";
 import { t } from "../../words/messages";
 
-/** The form. `enter` makes an account first when it is to be a new one; `done` gets the login. */
-export function enterView(enter: (user: string, password: string, fresh: boolean) => Promise<LogIn>, done: (login: LogIn) => void): HTMLElement {
+/**
+ * The form. `enter` makes an account first when it is to be a new one; `done` gets the login. `notice` says why the
+ * last login is gone.
+ */
+export function enterView(enter: (user: string, password: string, fresh: boolean) => Promise<LogIn>, done: (login: LogIn) => void, notice?: Problem): HTMLElement {
   const user = userInput();
   const password = h("input", { attrs: { type: "password", name: "password", autocomplete: "current-password", minlength: "8", maxlength: "256", required: "" } });
   user.value = keptLogIn()?.user ?? "";
   const problem = problemBox();
+  showProblem(problem, notice);
   const logInButton = h("button", { class: "primary", text: t("logIn"), attrs: { type: "submit", value: "login" } });
   const signUpButton = h("button", { class: "quiet", text: t("signUp"), attrs: { type: "submit", value: "signup" } });
   const fields = h(
