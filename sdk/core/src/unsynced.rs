@@ -60,8 +60,8 @@ impl ChatCore {
         }
     }
 
-    /// Marks the replies in a thread as read up to `seq`, or else all. `stored` is the thread as the
-    /// store has it: without it, or for a part of its replies, only the server can count anew.
+    /// Marks the replies in a thread as read up to `seq`, or else all. `stored` is the thread as
+    /// the store has it: without it, or for a part of its replies, only the server can count.
     pub fn mark_thread_read(
         &mut self,
         thread: ThreadId,

@@ -3,8 +3,8 @@
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
 
-/// What is stored of a text: its folded form, and then that without accents if it has any. So a word
-/// without accents matches letters with and without them, and a word with accents only its own.
+/// What is stored of a text: its folded form, and then that without accents if it has any. So a
+/// word without accents matches letters with and without them, and one with accents only its own.
 pub(crate) fn searchable(text: &str) -> String {
     let folded = folded(text);
     let plain = without_marks(&folded);
