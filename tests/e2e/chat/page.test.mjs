@@ -205,6 +205,15 @@ scenario("replies stay in their thread, which has an unread count of its own", s
   assert.equal(await written(), "For example");
 });
 
+extended("a tab follows when another one removes the login, without word from the server", shared, async ({ later }) => {
+  const desk = await visit((await accounts()).teacher, later);
+  const other = await desk.page.browserContext().newPage();
+  await other.goto(new URL("/healthz", desk.page.url()).href);
+  await other.evaluate(() => localStorage.removeItem("stoa.login"));
+  await other.close();
+  await desk.reads("Your login has ended.");
+});
+
 extended("a login that the server ends is explained, with the count of the unsent messages", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
   await say(pupil, chat, "Is there homework?");

@@ -248,6 +248,10 @@ class Desk {
       else client.resume();
     };
     const hurry = () => client.hurry();
+    // Without a connection, the client would learn of another tab's logout only at its next attempt.
+    const checkLogin = () => {
+      if (keptLogIn()?.user !== client.user) this.onLoginEnded();
+    };
     const warn = (event: BeforeUnloadEvent) => {
       const isWaiting = [...client.conversations.values()].some(({ outgoing }) => outgoing.some(({ failure }) => failure === undefined));
       if (isWaiting && client.storeFailure !== undefined) event.preventDefault();
@@ -260,11 +264,13 @@ class Desk {
     document.addEventListener("keydown", onKey);
     document.addEventListener("visibilitychange", seen);
     window.addEventListener("online", hurry);
+    window.addEventListener("storage", checkLogin);
     window.addEventListener("beforeunload", warn);
     this.endings.push(
       () => document.removeEventListener("visibilitychange", seen),
       () => document.removeEventListener("keydown", onKey),
       () => window.removeEventListener("online", hurry),
+      () => window.removeEventListener("storage", checkLogin),
       () => window.removeEventListener("beforeunload", warn),
     );
   }
