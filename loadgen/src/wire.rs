@@ -3,7 +3,7 @@
 use prost::Message as _;
 
 /// Types generated from the schema.
-#[expect(clippy::large_enum_variant, unreachable_pub, reason = "generated")]
+#[expect(unreachable_pub, reason = "generated")]
 #[allow(dead_code, reason = "generated, and rustc does not count this as expected")]
 pub(crate) mod pb {
     include!(concat!(env!("OUT_DIR"), "/stoa.im.v1.rs"));
