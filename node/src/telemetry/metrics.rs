@@ -181,6 +181,7 @@ fn register_series() {
             &["accepted", "refused", "rate_limited", "deferred"],
         ),
         ("stoa_gateway_forwards_total", "outcome", &["forwarded"]),
+        ("stoa_im_searches_total", "method", &["index", "scan"]),
         ("stoa_migrations_total", "outcome", &["migrated", "unsupported"]),
         ("stoa_turn_relayed_bytes_total", "direction", &["in", "out"]),
         ("stoa_turn_connections_total", "protocol", &["turn", "ice_tcp"]),
