@@ -1,6 +1,6 @@
 //! Chat clients against the server's state machine, in virtual time and with faults.
 //!
-//! A run follows a script of [`Step`]s, which a test writes or [`generate`] draws from a seed.
+//! A run follows a script of [`Step`]s, which a test writes or [`generate()`] draws from a seed.
 //! Nothing else is random, so a script always has the same result. After its last step all faults
 //! end, and the run goes on until the clients are quiet.
 //!
