@@ -263,7 +263,8 @@ pub struct SyncFrom {
 /// How far a device knows the heads of its user's conversations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HeadCursor {
-    /// The history that it belongs to: when the cluster was last restored from a backup, or else 0.
+    /// The history that it belongs to: when the cluster was last restored from a backup, or else
+    /// 0.
     pub epoch: u64,
     /// Those that moved before are known.
     pub at: LogTime,

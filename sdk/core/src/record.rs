@@ -149,8 +149,8 @@ pub struct ProgressRecord {
     /// The requests for the next page of each list that is not complete.
     #[prost(message, repeated, tag = "2")]
     pub lists: Vec<pb::ClientFrame>,
-    /// The server's unread total. It is present only while the list of conversations is incomplete,
-    /// so that a sum over that list would be too low.
+    /// The server's unread total. It is present only while the list of conversations is
+    /// incomplete, so that a sum over that list would be too low.
     #[prost(message, optional, tag = "3")]
     pub unread: Option<pb::Unread>,
 }

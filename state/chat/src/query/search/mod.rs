@@ -143,7 +143,8 @@ struct ResultPage<'a> {
     matcher: Matcher,
     rows_left: usize,
     messages: Vec<(ConversationId, Message)>,
-    /// The last candidate. It is in the viewer's range, or the cursor would tell of other messages.
+    /// The last candidate. It is in the viewer's range, or the cursor would tell of other
+    /// messages.
     reached: Option<MessagePlace>,
 }
 
