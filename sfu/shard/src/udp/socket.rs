@@ -122,8 +122,7 @@ impl Socket {
             src_ip: source.filter(|ip| ip.is_ipv4() == run.head.way.destination.is_ipv4()),
         };
         counters.sends.add(1);
-        let sent = self.state.try_send((&self.socket).into(), &transmit);
-        match sent {
+        match self.transmit(&transmit) {
             Ok(()) => counters.sent.add(count as u64, run.bytes as u64),
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
                 counters.drop_many(DropReason::SocketFull, count as u64);
@@ -133,6 +132,14 @@ impl Socket {
             Err(_) if count > 1 => self.send_singly(run, contents, counters),
             Err(_) => counters.drop_one(DropReason::SocketFull),
         }
+    }
+
+    fn transmit(&self, transmit: &Transmit<'_>) -> io::Result<()> {
+        if transmit.segment_size.is_none() && transmit.src_ip.is_none() {
+            // `sendto` spares the kernel copying a header, a vector and control messages.
+            return self.socket.send_to(transmit.contents, transmit.destination).map(drop);
+        }
+        self.state.try_send((&self.socket).into(), transmit)
     }
 
     fn send_singly(&self, run: &Run, contents: &[u8], counters: &ShardMetrics) {
@@ -145,7 +152,7 @@ impl Socket {
                 src_ip: None,
             };
             counters.sends.add(1);
-            match self.state.try_send((&self.socket).into(), &transmit) {
+            match self.transmit(&transmit) {
                 Ok(()) => counters.sent.add(1, datagram.len() as u64),
                 Err(_) => counters.drop_one(DropReason::SocketFull),
             }
