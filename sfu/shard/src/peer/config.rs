@@ -3,7 +3,7 @@
 use std::{
     net::{IpAddr, SocketAddr},
     sync::Arc,
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use mio::Waker;
@@ -23,6 +23,10 @@ use crate::{
 /// Bytes of data messages that str0m takes for one peer at most. How many it gets is decided
 /// before, see `data`.
 const SCTP_BUFFERED_MAX: usize = 2 * 1024 * 1024;
+
+/// str0m has no keys, so its RTCP reports are never sent. By default it would wake the thread every
+/// second to write them.
+const UNSENT_REPORTS_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// H.264 as browsers offer it, packetization mode 1: payload types of the stream and its RTX,
 /// profile and level.
@@ -99,6 +103,8 @@ impl ConnectionDefaults {
             .set_local_ice_credentials(ice(credentials))
             .set_ice_lite(true)
             .set_rtp_mode(true)
+            .set_rtcp_report_interval_audio(UNSENT_REPORTS_EVERY)
+            .set_rtcp_report_interval_video(UNSENT_REPORTS_EVERY)
             .set_sctp_max_buffered_amount(SCTP_BUFFERED_MAX)
             .set_extension_map(extension::map())
             .clear_codecs();
