@@ -132,6 +132,7 @@ impl Shard {
         self.counters.latency(us, packets);
     }
 
+    #[inline(never)]
     fn on_output(&mut self, output: Output) {
         match output {
             Output::Forward(_) | Output::Timeout(..) => {}

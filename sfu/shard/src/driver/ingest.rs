@@ -91,6 +91,7 @@ impl Shard {
     }
 
     /// The connection that a STUN message is for, if it is to be read now.
+    #[inline(never)]
     fn stun_owner(
         &mut self,
         tcp: bool,

@@ -26,6 +26,7 @@ impl Shard {
     }
 
     /// Returns whether the connection has to be looked after again.
+    #[inline(never)]
     fn hand_over_from(&mut self, slot: usize) -> bool {
         let Some(connection) = self.connections.get_mut(slot) else { return false };
         let Some(peer) = self.peers.get(connection.owner).map(|peer| peer.id) else { return false };

@@ -1,6 +1,9 @@
 //! Event loop of a media thread: receive -> hand to the connection -> let the core decide for the
 //! burst -> subscriber by subscriber: write, drain -> send -> sleep until the next deadline. Hot
 //! path: nothing here allocates, locks or logs per packet.
+//!
+//! After a sleep the loop's code is out of the processor's caches too. So what few turns need is
+//! marked `inline(never)`, which keeps the code of the others on few pages.
 
 mod commands;
 mod data_tracks;
@@ -127,6 +130,36 @@ impl Shard {
         self.tick();
         let began_at = self.now.us;
         self.counters.turns.add(1);
+
+        // Whoever hands the thread something wakes it, so most turns have only datagrams to read.
+        let mut more = false;
+        let is_woken = ready.iter().any(|event| event.token() != UDP);
+        if is_woken || self.work.inbox_at <= began_at {
+            match self.on_inbox(poll, inbox, ready) {
+                Turn::Stop => return Turn::Stop,
+                Turn::AtOnce => more = true,
+                Turn::Again => {}
+            }
+            self.work.inbox_at = if more { began_at } else { began_at + SLEEP_MAX };
+        }
+
+        more |= self.on_udp(ready);
+        self.on_timers();
+        self.pump();
+        if !self.work.stale.is_empty() {
+            self.renegotiate();
+        }
+        self.serve_relay();
+        self.hand_over();
+        self.sweep();
+        self.finish();
+        more |= self.moderate(poll, began_at);
+        if more { Turn::AtOnce } else { Turn::Again }
+    }
+
+    /// Takes what comes from the node, from other shards and over TCP.
+    #[inline(never)]
+    fn on_inbox(&mut self, poll: &Poll, inbox: &Inbox, ready: &mio::Events) -> Turn {
         let mut more = true;
         for _ in 0..COMMANDS_EACH_MAX {
             match inbox.commands.next() {
@@ -141,15 +174,6 @@ impl Shard {
         self.renegotiate();
         more |= self.on_links();
         more |= self.on_tcp(poll, inbox, ready);
-        more |= self.on_udp(ready);
-        self.on_timers();
-        self.pump();
-        self.renegotiate();
-        self.serve_relay();
-        self.hand_over();
-        self.sweep();
-        self.finish();
-        more |= self.moderate(poll, began_at);
         if more { Turn::AtOnce } else { Turn::Again }
     }
 }

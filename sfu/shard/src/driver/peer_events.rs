@@ -35,6 +35,7 @@ impl Shard {
         }
     }
 
+    #[inline(never)]
     fn on_connection_event(&mut self, slot: usize, happening: ConnectionEvent) {
         let Some((index, pc)) = self.connections.get(slot).map(|c| (c.owner, c.pc)) else { return };
         let Some(peer) = self.peers.get_mut(index) else { return };

@@ -147,6 +147,9 @@ pub(super) struct Work {
     /// Connections with data messages in flight.
     pub(super) senders: Vec<usize>,
     pub(super) speakers: Vec<SpeakerChange>,
+    /// From then on a turn reads the inbox without being woken: more waits there, or its senders
+    /// may be gone.
+    pub(super) inbox_at: Instant,
     pub(super) sweep_at: Instant,
     /// The last turn ended with a sweep, so the metrics are up to date.
     pub(super) is_swept: bool,

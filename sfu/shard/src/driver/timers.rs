@@ -37,9 +37,13 @@ impl Shard {
     /// Looks over all peers from time to time.
     pub(super) fn sweep(&mut self) {
         self.work.is_swept = self.work.sweep_at <= self.now.us;
-        if !self.work.is_swept {
-            return;
+        if self.work.is_swept {
+            self.sweep_peers();
         }
+    }
+
+    #[inline(never)]
+    fn sweep_peers(&mut self) {
         self.work.sweep_at = self.now.us + SWEEP_EVERY;
         let mut verdicts = Vec::new();
         let mut lost = Vec::new();

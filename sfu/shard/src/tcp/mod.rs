@@ -42,7 +42,7 @@ impl ShardInbox {
     fn send(&self, handed: AcceptedConnection) -> Result<(), ()> {
         match self.queue.try_send(handed) {
             Ok(()) => {
-                // The shard looks at its queue each turn anyway.
+                // The shard looks at its queue from time to time anyway.
                 let _ = self.waker.wake();
                 Ok(())
             }
