@@ -28,7 +28,12 @@ impl RtpGopCache {
         if packet.packet.codec.kind() == MediaKind::Audio {
             return;
         }
-        let kept = self.packets.entry((packet.track, packet.quality)).or_default();
+        let encoding = (packet.track, packet.quality);
+        if packet.packet.starts_keyframe() {
+            self.packets.entry(encoding).or_default();
+        }
+        // Key frames are rare, so the map is mostly empty and hashes nothing.
+        let Some(kept) = self.packets.get_mut(&encoding) else { return };
         if kept.first().is_some_and(|first| first.packet.seq == packet.packet.seq) {
             // A lossy link between nodes sends a key frame's first packet twice.
             return;
