@@ -397,10 +397,15 @@ impl RtpSession {
     #[must_use]
     pub fn due_at(&self, now: Instant) -> Option<Instant> {
         self.keys.as_ref()?;
-        let control = self.control.as_ref();
-        let sending = earlier(self.outbound.due_at(now, control), self.outbound.report_at());
-        let estimating = control.and_then(|control| control.estimator.due_at());
-        earlier(sending, earlier(self.inbound.due_at(), estimating))
+        let estimating = self.control.as_ref().and_then(|control| control.estimator.due_at());
+        earlier(self.sending_due_at(now), earlier(self.inbound.due_at(), estimating))
+    }
+
+    /// The only part of [`Self::due_at`] that [`Self::send`] can bring forward. The estimator
+    /// begins to wait for feedback too, but for longer than the next sender report is away.
+    #[must_use]
+    pub fn sending_due_at(&self, now: Instant) -> Option<Instant> {
+        earlier(self.outbound.due_at(now, self.control.as_ref()), self.outbound.report_at())
     }
 
     /// How the connection did since the last call.

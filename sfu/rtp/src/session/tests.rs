@@ -266,3 +266,19 @@ fn fec_brings_packets_back_whole_where_little_is_lost() {
         assert!(payload[1..].iter().all(|byte| u64::from(*byte) == seq % 256), "{seq}");
     }
 }
+
+#[test]
+fn a_packet_brings_only_the_deadline_of_sending_forward() {
+    let mut world = World::new();
+    let mut lose = || false;
+    for nth in 0..60_u64 {
+        let planned = world.ours.due_at(world.now);
+        world.send(u16::from(nth % 2 == 1), 10 + nth / 2, &mut lose);
+
+        let assumed = earlier(planned, world.ours.sending_due_at(world.now)).unwrap();
+        assert!(assumed <= world.ours.due_at(world.now).unwrap(), "packet {nth}");
+
+        // In the longer pauses all feedback arrives, and the estimator stops waiting.
+        (0..nth * 10).for_each(|_| world.step(&mut lose));
+    }
+}

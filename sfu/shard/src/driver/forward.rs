@@ -118,7 +118,7 @@ impl Shard {
     fn end_subscriber(&mut self, written: &mut PendingWrites) {
         let Some(slot) = written.connection.take() else { return };
         self.with_unsent(slot, |connection, sink| {
-            connection.flush_media(sink);
+            connection.end_burst(sink);
             Ok(())
         });
     }

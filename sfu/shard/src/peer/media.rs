@@ -28,11 +28,9 @@ use crate::{
 impl Connection {
     pub(super) fn on_media(&mut self, way: FiveTuple, bytes: &mut [u8], sink: &mut Sink<'_>) {
         let now = sink.now.us;
-        let taken = if session::is_rtcp(bytes) {
-            self.session.handle_rtcp(now, bytes)
-        } else {
-            self.on_rtp(bytes, sink)
-        };
+        let is_rtcp = session::is_rtcp(bytes);
+        let taken =
+            if is_rtcp { self.session.handle_rtcp(now, bytes) } else { self.on_rtp(bytes, sink) };
         match taken {
             Ok(()) => {}
             // Packets that are retransmitted may come more than once. They are not opened, and so
@@ -59,7 +57,11 @@ impl Connection {
             self.link.since = now;
         }
         self.link.route = Some(way);
-        self.on_session(sink);
+        if is_rtcp {
+            self.on_session(sink);
+        } else {
+            self.bring_forward(now, self.session.inbound.due_at());
+        }
     }
 
     fn on_rtp(&mut self, bytes: &mut [u8], sink: &mut Sink<'_>) -> Result<(), ReceiveError> {
@@ -117,6 +119,26 @@ impl Connection {
             }
         }
         self.link.media_at = self.session.due_at(sink.now.us);
+    }
+
+    /// Updates the engine's deadline after a change to one of its parts, which is due `at`. Asking
+    /// all parts would fetch their state from memory for each packet. A deadline that has become
+    /// too early is corrected when it comes.
+    fn bring_forward(&mut self, now: Instant, at: Option<Instant>) {
+        self.link.media_at = match self.link.media_at {
+            Some(planned) => Some(at.map_or(planned, |at| at.min(planned))),
+            // The keys may have come since the engine was asked.
+            None => self.session.due_at(now),
+        };
+    }
+
+    /// Follows the last [`Self::write`] of a burst, and sends the media that is due.
+    pub(crate) fn end_burst(&mut self, sink: &mut Sink<'_>) {
+        let now = sink.now.us;
+        self.bring_forward(now, self.session.sending_due_at(now));
+        if self.link.media_at.is_some_and(|at| at <= now) {
+            self.flush_media(sink);
+        }
     }
 
     /// Sends the media that is due.
