@@ -74,7 +74,8 @@ impl Prf {
 }
 
 pub(super) enum Cipher {
-    Gcm(Box<Gcm>),
+    /// Not boxed: the library keeps the key behind a pointer already.
+    Gcm(Gcm),
     Counter(Box<Counter>),
 }
 
@@ -83,10 +84,10 @@ impl Cipher {
     pub(super) fn derive(profile: Profile, prf: &Prf, label: u8) -> Result<Self, BadKeys> {
         match profile {
             Profile::AeadAes128Gcm => {
-                Gcm::new(&prf.bytes::<16>(label)?, prf.salt::<12>(label + 2)?).map(Self::gcm)
+                Gcm::new(&prf.bytes::<16>(label)?, prf.salt::<12>(label + 2)?).map(Self::Gcm)
             }
             Profile::AeadAes256Gcm => {
-                Gcm::new(&prf.bytes::<32>(label)?, prf.salt::<12>(label + 2)?).map(Self::gcm)
+                Gcm::new(&prf.bytes::<32>(label)?, prf.salt::<12>(label + 2)?).map(Self::Gcm)
             }
             Profile::Aes128CmSha1_80 => {
                 let auth = prf.bytes::<AUTH_KEY_LEN>(label + 1)?;
@@ -95,10 +96,6 @@ impl Cipher {
                 Ok(Self::Counter(Box::new(counter)))
             }
         }
-    }
-
-    fn gcm(gcm: Gcm) -> Self {
-        Self::Gcm(Box::new(gcm))
     }
 
     pub(super) const fn tag_len(&self) -> usize {

@@ -121,7 +121,7 @@ fn reports_of_a_browser_are_opened() {
 fn packets_are_sealed_as_rfc_7714_says() {
     let key: Vec<u8> = (0..32).collect();
     let salt = u128::from_str_radix("517569642070726f2071756f", 16).unwrap();
-    let cipher = Cipher::Gcm(Box::new(Gcm::new(&key, salt).unwrap()));
+    let cipher = Cipher::Gcm(Gcm::new(&key, salt).unwrap());
     let mut packet = hex("8040f17b8041f8d35501a0b2 47616c6c696120657374206f6d6e697320
         646976697361 20696e207061727465732074726573");
     let tag = cipher.seal_rtp(&mut packet, 12, 0x5501_a0b2, 0xf17b).unwrap();
