@@ -1,6 +1,6 @@
 //! Send history matched against transport-wide feedback. Hot path.
 
-use core::time::Duration;
+use core::{hint::black_box, time::Duration};
 use std::collections::VecDeque;
 
 use proto::time::Instant;
@@ -224,6 +224,13 @@ impl FeedbackHistory {
     /// Whether a packet is in flight without feedback.
     pub(super) fn is_waiting(&self) -> bool {
         self.packets.back().is_some_and(|packet| packet.fate == PacketFate::Unknown)
+    }
+
+    /// Prefetches both ends of the history.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        let oldest = self.packets.front().map(|packet| packet.at);
+        black_box((oldest, self.is_waiting(), self.first));
     }
 
     fn on_reordered(&mut self, by: Duration, at: Instant) {

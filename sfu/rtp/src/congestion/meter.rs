@@ -1,6 +1,6 @@
 //! Sliding-window meters of send rate, delivery rate and loss rate. Hot path.
 
-use core::time::Duration;
+use core::{hint::black_box, time::Duration};
 
 use proto::{time::Instant, unit::Bitrate};
 
@@ -42,6 +42,12 @@ impl SendRate {
             .sum();
         let span = now.0.saturating_sub(since * BUCKET_US).max(BUCKET_US);
         Bitrate::from_bytes(bytes, Duration::from_micros(span))
+    }
+
+    /// Prefetches what [`Self::on_sent`] reads.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        black_box((self.began, self.at(self.newest)));
     }
 
     fn at(&self, bucket: u64) -> u32 {

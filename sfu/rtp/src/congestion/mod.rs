@@ -24,7 +24,7 @@ mod rate_control;
 #[cfg(test)]
 mod tests;
 
-use core::time::Duration;
+use core::{hint::black_box, time::Duration};
 
 use proto::{time::Instant, unit::Bitrate};
 
@@ -296,6 +296,24 @@ impl Estimator {
     /// The next probe to be given to the [`Pacer`].
     pub fn poll_probe(&mut self) -> Option<Probe> {
         self.prober.poll()
+    }
+
+    /// Prefetches what [`Self::on_sent`] reads.
+    #[inline]
+    pub(crate) fn prefetch(&self) {
+        self.history.prefetch();
+        self.send_rate.prefetch();
+        black_box(self.hearing.at);
+    }
+
+    /// Prefetches what [`Self::on_feedback`] reads.
+    #[inline]
+    pub(crate) fn prefetch_for_feedback(&self) {
+        self.prefetch();
+        black_box((self.newest_reported, self.config.min, self.target_rates.desired));
+        black_box((self.delivery, self.delay.held(), self.losses.permille()));
+        black_box((self.control.estimate(), self.control.is_draining(), self.prober.due_at()));
+        black_box((self.judge.baseline_loss(), self.judge.is_trying(), self.history.grace()));
     }
 
     /// Judges what the reports showed.

@@ -3,9 +3,9 @@
 //! Chunks are reused: a stream holds what its rate needs, and thousands of streams that grow
 //! together do not fragment the heap.
 //!
-//! Hot path: one division and two look-ups; a chunk is allocated only while the rate rises.
+//! Hot path: the newest chunk is one pointer away; a chunk is allocated only while the rate rises.
 
-use std::{collections::VecDeque, time::Duration};
+use std::{collections::VecDeque, hint::black_box, time::Duration};
 
 use proto::time::Instant;
 
@@ -29,7 +29,10 @@ pub(super) trait HeapSize {
 /// At most `PIECES` chunks of values that hold about `BYTES` together.
 #[derive(Debug)]
 pub(super) struct ChunkedRing<T, const PIECES: usize, const BYTES: usize = { usize::MAX }> {
+    /// All chunks but the newest.
     pieces: VecDeque<RingChunk<T>>,
+    /// `None` only while there is no chunk.
+    newest: Option<RingChunk<T>>,
     /// How many chunks were before the first.
     first: u64,
     /// What all values hold.
@@ -47,7 +50,7 @@ struct RingChunk<T> {
 
 impl<T, const PIECES: usize, const BYTES: usize> Default for ChunkedRing<T, PIECES, BYTES> {
     fn default() -> Self {
-        Self { pieces: VecDeque::new(), first: 0, bytes: 0 }
+        Self { pieces: VecDeque::new(), newest: None, first: 0, bytes: 0 }
     }
 }
 
@@ -55,7 +58,7 @@ impl<T: HeapSize, const PIECES: usize, const BYTES: usize> ChunkedRing<T, PIECES
     /// Puts a value in its place. One whose number lies before all that is kept is of no use.
     pub(super) fn put(&mut self, now: Instant, number: u64, value: T) {
         let (piece, place) = split(number);
-        if self.pieces.is_empty() || piece >= self.end() + JUMP_CHUNKS {
+        if self.newest.is_none() || piece >= self.end() + JUMP_CHUNKS {
             self.clear();
             self.first = piece;
         }
@@ -71,13 +74,29 @@ impl<T: HeapSize, const PIECES: usize, const BYTES: usize> ChunkedRing<T, PIECES
         self.bytes = self.bytes + more - less;
     }
 
+    /// [Prefetches](crate::session::RtpSession::prefetch) the places of a frame's worth of values
+    /// from this number on.
+    #[inline]
+    pub(super) fn prefetch(&self, number: u64) {
+        let Some(chunk) = &self.newest else { return };
+        let (_, first) = split(number);
+        let is_used = |ahead: usize| {
+            chunk.values.get((first + ahead) % CHUNK_LEN).is_some_and(Option::is_some)
+        };
+
+        // A cache line holds two values at least.
+        black_box((is_used(0), is_used(2), is_used(4), is_used(6)));
+    }
+
     /// One after the last chunk.
     fn end(&self) -> u64 {
-        self.first + self.pieces.len() as u64
+        self.first + self.pieces.len() as u64 + u64::from(self.newest.is_some())
     }
 
     /// Adds a chunk, of those that are no longer of use if there is one.
     fn extend(&mut self, now: Instant) {
+        self.pieces.extend(self.newest.take());
+
         let is_old = |piece: Option<&RingChunk<T>>| {
             piece.is_some_and(|piece| piece.used_at.age(now) >= KEPT_FOR)
         };
@@ -91,12 +110,14 @@ impl<T: HeapSize, const PIECES: usize, const BYTES: usize> ChunkedRing<T, PIECES
         }
         let values = match spare {
             Some(RingChunk { mut values, .. }) => {
+                // Each drop is an atomic operation that waits for memory alone. Reads overlap.
+                black_box(values.iter().flatten().map(T::bytes).sum::<usize>());
                 values.fill_with(|| None);
                 values
             }
             None => Box::new([const { None }; CHUNK_LEN]),
         };
-        self.pieces.push_back(RingChunk { used_at: CompactInstant::of(now), bytes: 0, values });
+        self.newest = Some(RingChunk { used_at: CompactInstant::of(now), bytes: 0, values });
     }
 
     fn take_first(&mut self) -> Option<RingChunk<T>> {
@@ -108,7 +129,7 @@ impl<T: HeapSize, const PIECES: usize, const BYTES: usize> ChunkedRing<T, PIECES
 
     fn chunk(&mut self, piece: u64) -> Option<&mut RingChunk<T>> {
         let index = usize::try_from(piece.checked_sub(self.first)?).ok()?;
-        self.pieces.get_mut(index)
+        if index == self.pieces.len() { self.newest.as_mut() } else { self.pieces.get_mut(index) }
     }
 
     pub(super) fn get_mut(&mut self, number: u64) -> Option<&mut T> {

@@ -100,6 +100,12 @@ impl InFlightPackets {
         }
     }
 
+    /// Prefetches the places of the next packets.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        self.sent.prefetch(self.next);
+    }
+
     /// The packet that carried a number.
     pub(super) fn get(&mut self, number: u64) -> Option<InFlightPacket> {
         self.sent.get_mut(number).copied()

@@ -89,6 +89,12 @@ impl PacketHistory {
         self.packets.put(now, seq.0, kept);
     }
 
+    /// Prefetches the places of the next packets.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        self.packets.prefetch(self.newest.map_or(0, |(_, seq)| seq.0.wrapping_add(1)));
+    }
+
     pub(super) fn get_mut(&mut self, seq: SeqNo) -> Option<&mut StoredPacket> {
         self.packets.get_mut(seq.0)
     }

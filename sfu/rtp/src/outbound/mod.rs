@@ -21,7 +21,7 @@ mod retransmit;
 mod stream;
 mod upstream_delay;
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{collections::VecDeque, hint::black_box, sync::Arc, time::Duration};
 
 pub use fec::FecConfig;
 pub use patch::Patch;
@@ -274,7 +274,8 @@ impl Outbound {
         let is_shown = self.streams.iter().flatten().any(shows);
         self.audio_copies = if is_shown { path.audio_copies() } else { 0 };
         self.copies_ahead = path.proactive_copies();
-        for stream in self.streams.iter_mut().flatten() {
+        let streams = self.streams.iter_mut().flatten();
+        for stream in streams.filter(|stream| stream.spec.kind == MediaKind::Video) {
             stream.protect(path.fec_group_size());
             stream.playout.follow(now, path, stream.upstream_delay.spread());
         }
@@ -300,6 +301,22 @@ impl Outbound {
     /// `None` if it has never reported one.
     pub fn take_missed_count(&mut self) -> Option<u64> {
         self.missed_count.as_mut().map(std::mem::take)
+    }
+
+    /// Prefetches what all streams share.
+    #[inline]
+    pub(crate) fn prefetch(&self) {
+        black_box((self.streams.len(), self.queue.len(), self.repairs.next_at()));
+        black_box((self.flights.newest(), self.report_at, self.copies_ahead, self.path.loss));
+    }
+
+    /// Prefetches what [`Self::send`] reads of a stream.
+    #[inline]
+    pub(crate) fn prefetch_stream(&self, id: StreamId) {
+        if let Some(Some(stream)) = self.streams.get(usize::from(id.0)) {
+            stream.prefetch();
+        }
+        self.flights.prefetch();
     }
 
     /// Sends a packet, now or when the path may take it. Audio does not wait.

@@ -3,7 +3,7 @@
 //! Retransmissions need time to arrive, and by default a browser renders what it has. Those on the
 //! path to the subscriber and those on the path from the publisher both count.
 
-use std::time::Duration;
+use std::{hint::black_box, time::Duration};
 
 use proto::{
     media::{PlayoutDelay as Bounds, RtpTime},
@@ -73,6 +73,12 @@ impl PlayoutDelay {
             (self.delay, self.needed_at, self.is_signalled) = (wanted, now, true);
             self.signal_at = now;
         }
+    }
+
+    /// Prefetches what [`Self::next_extension`] reads.
+    #[inline]
+    pub(super) const fn prefetch(&self) {
+        black_box(self.frame);
     }
 
     /// The extension value for the next packet, in units of 10 ms

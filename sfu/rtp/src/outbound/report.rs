@@ -1,7 +1,7 @@
 //! Sender reports (RFC 3550 section 6.4.1): the mapping of RTP timestamps to our clock, for
 //! audio/video synchronisation.
 
-use std::time::Duration;
+use std::{hint::black_box, time::Duration};
 
 use proto::{
     media::{RtpTime, Ssrc},
@@ -83,6 +83,13 @@ impl Report {
         let late_us = known.map_or_else(|| self.follow(now, fresh), |(_, late_us)| late_us);
         self.previous = Some((fresh, late_us));
         late_us
+    }
+
+    /// Prefetches what [`Self::on_packet`] reads.
+    #[inline]
+    pub(super) const fn prefetch(&self) {
+        black_box((self.packets, self.turn_at));
+        black_box((self.last.is_some(), self.previous.is_some(), self.due_at.is_some()));
     }
 
     /// Updates the clock offset; returns how much later than the fastest a packet is.

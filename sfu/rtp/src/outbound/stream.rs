@@ -3,7 +3,7 @@
 //! Video is retransmitted on a separate SSRC; audio is recovered by resending the identical bytes
 //! and by redundancy in later packets.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{collections::VecDeque, hint::black_box, sync::Arc};
 
 use proto::{
     media::{MediaKind, RtpTime, SeqNo, Ssrc},
@@ -91,6 +91,27 @@ impl Stream {
     /// Whether its packets carry transport-wide numbers.
     pub(super) const fn has_transport_seq(&self) -> bool {
         self.spec.ids.transport_seq != 0
+    }
+
+    /// Prefetches what sending a packet reads.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        black_box((self.spec.ssrc, self.spec.ids.transport_seq, self.is_known, self.fec.is_some()));
+        self.report.prefetch();
+
+        if self.spec.kind == MediaKind::Video {
+            self.history.prefetch();
+            self.playout.prefetch();
+            self.upstream_delay.prefetch();
+            return;
+        }
+
+        // The next packet evicts one of each.
+        let next = SeqNo(self.newest_audio.0.wrapping_add(1));
+        if let Some(SentAudio { sealed, .. }) = self.sent_audio.get(audio_index(next)) {
+            black_box((sealed.first().copied(), sealed.last().copied()));
+        }
+        black_box(self.latest.front().map(|(_, payload)| Arc::strong_count(payload)));
     }
 
     pub(super) fn observe(&mut self, now: Instant, packet: &Packet<'_>) {

@@ -3,7 +3,7 @@
 //! Their packets were recovered on the path from the publisher. The subscriber sees a lossless
 //! stream that is occasionally late, and does not wait for packets it cannot know of.
 
-use std::time::Duration;
+use std::{hint::black_box, time::Duration};
 
 use proto::media::RtpTime;
 
@@ -49,6 +49,13 @@ impl UpstreamDelay {
         if self.frame.replace(timestamp).is_some() {
             self.count(before);
         }
+    }
+
+    /// Prefetches what [`Self::note`] reads for a frame that is on time.
+    #[inline]
+    pub(super) const fn prefetch(&self) {
+        let [on_time, ..] = self.counts;
+        black_box((on_time, self.all, self.late_us));
     }
 
     fn count(&mut self, late_us: i64) {

@@ -5,6 +5,7 @@
 //! [`RtpSession::handle_timeout`]; then take the events.
 
 mod control;
+mod prefetch;
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -184,6 +185,7 @@ impl RtpSession {
     /// # Errors
     /// See [`ReceiveError`]; nothing has changed then.
     pub fn handle_rtcp(&mut self, now: Instant, datagram: &mut [u8]) -> Result<(), ReceiveError> {
+        self.prefetch_for_feedback();
         let (opener, _) = self.keys.as_mut().ok_or(ReceiveError::NoKeys)?;
         let end = opener.open_rtcp(datagram).map_err(ReceiveError::Srtp)?;
         let compound = datagram.get(..end).unwrap_or_default();

@@ -96,6 +96,9 @@ impl Shard {
         let (Some(slot), Some(target)) = (slot, self.connections.get_mut(connection)) else {
             return self.counters.drop_one(DropReason::NoSection);
         };
+        if written.connection.is_none() {
+            target.prefetch(slot.section);
+        }
         let arrived_at = source.packet.arrived_at;
         let (now, outbox) = (self.now.us, &mut self.work.outbox);
         let write = || target.write(now, (slot.section, forward), source, outbox);

@@ -1,7 +1,7 @@
 //! Downlink of a client: media sections, their tracks, and packet writing. Hot path:
 //! [`Downlink::write`].
 
-use std::sync::Arc;
+use std::{hint::black_box, sync::Arc};
 
 use proto::{
     id::TrackKey,
@@ -281,6 +281,18 @@ impl Downlink {
             }
             session.outbound.open(id, spec);
         }
+    }
+
+    /// Prefetches what [`Self::write`] reads.
+    #[inline]
+    pub(super) fn prefetch(&self, session: &RtpSession, index: usize) {
+        let (Some(section), Some(id)) = (self.sections.get(index), stream_id(index)) else {
+            return;
+        };
+
+        black_box(section.occupant.as_ref().is_some_and(|track| track.is_encrypted));
+        black_box(section.wire.as_ref().map(|wire| wire.ssrc));
+        session.prefetch(id);
     }
 
     /// Writes a packet to a section; it leaves at once, or as soon as the path takes it.

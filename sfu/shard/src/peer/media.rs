@@ -1,6 +1,6 @@
 //! Media path of one connection, between the RTP engine and the shard. Hot path.
 
-use std::mem;
+use std::{hint::black_box, mem};
 
 use proto::{
     id::TrackKey,
@@ -149,6 +149,13 @@ impl Connection {
             self.session.handle_timeout(sink.now.us, &mut sink.outbox.towards(way));
             self.on_session(sink);
         }
+    }
+
+    /// Brings what writing to a section needs into the processor's caches, see
+    /// [`session::RtpSession::prefetch`].
+    pub(crate) fn prefetch(&self, section: usize) {
+        black_box((self.link.route.is_some(), self.link.media_at));
+        self.downlink.prefetch(&self.session, section);
     }
 
     /// Writes a packet to a section; it leaves with the send buffer, or as soon as the path takes
