@@ -15,7 +15,7 @@ use tokio::time::sleep_until;
 use super::{
     chat_client::{ChatClient, ClientStats, Pace, Window},
     create_users,
-    metrics::NodeMetrics,
+    metrics::{NodeMetrics, ServerCost},
     open_all,
 };
 use crate::{
@@ -53,7 +53,7 @@ pub(crate) struct Outcome {
     pub(crate) delivered_per_s: f64,
     entries_per_sync: f64,
     messages_per_sync: f64,
-    server_cores: f64,
+    server_cost: Option<ServerCost>,
     generator: self_monitor::GeneratorLoad,
     load: f64,
 }
@@ -82,6 +82,7 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let count = plan.writers.max(2).next_multiple_of(2);
     let users = create_users(&plan.urls, &plan.key, "writer", count).await?;
     let sockets = open_all(&users).await?;
+    let apis = NodeMetrics::clients(&plan.urls, &plan.key)?;
     let words = "x".repeat(plan.bytes);
     let begin = clock::now() + LEAD;
     let from = begin + plan.warm_up;
@@ -98,12 +99,11 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
     let progress =
         plan.shows_progress.then(|| tokio::spawn(progress(plan.clone(), Arc::clone(&over))));
     sleep_until(window.from).await;
-    let before = NodeMetrics::read(&plan.urls, &plan.key).await?;
-    let (watch, watched) = (self_monitor::SelfMonitor::begin(), clock::now());
+    let watch = self_monitor::SelfMonitor::begin();
+    let before = NodeMetrics::ask(&apis).await?;
     sleep_until(window.to).await;
-    let seconds = clock::now().saturating_duration_since(watched).as_secs_f64();
     let generator = watch.end();
-    let after = NodeMetrics::read(&plan.urls, &plan.key).await?;
+    let after = NodeMetrics::ask(&apis).await?;
     over.store(true, Ordering::Relaxed);
     let mut stats = ClientStats::default();
     for task in tasks {
@@ -119,7 +119,7 @@ pub(crate) async fn run(plan: &Plan) -> Result<Outcome> {
         delivered_per_s: float(stats.delivered) / time,
         entries_per_sync,
         messages_per_sync,
-        server_cores: after.cpu_s(&before) / seconds,
+        server_cost: after.cost(&before, plan.time),
         generator,
         load,
         stats,
@@ -161,7 +161,12 @@ impl Outcome {
     pub(crate) fn row(&self, plan: &Plan) -> Vec<String> {
         let ClientStats { ack, deliver, .. } = &self.stats;
         let offered = plan.rate.map_or_else(|| format!("{} each", plan.in_flight), rate);
-        let per_message = self.server_cores * 1e6 / self.acked_per_s.max(1.0);
+        let servers = match self.server_cost {
+            Some(ServerCost { cores, us_each }) => {
+                format!("{cores:.2} cores, {us_each:.0} us each")
+            }
+            None => "not measured: raise --seconds".to_owned(),
+        };
         vec![
             plan.urls.len().to_string(),
             plan.writers.to_string(),
@@ -172,7 +177,7 @@ impl Outcome {
             ms(deliver.ms(500)),
             ms(deliver.ms(990)),
             format!("{:.1}, {:.1}", self.entries_per_sync, self.messages_per_sync),
-            format!("{:.2} cores, {per_message:.0} us each", self.server_cores),
+            servers,
             self.generator.verdict(),
         ]
     }
@@ -206,7 +211,9 @@ impl Outcome {
             "messagesPerS": self.acked_per_s, "deliveredPerS": self.delivered_per_s,
             "ackMs": latency(ack), "deliverMs": latency(deliver), "lateMs": latency(late),
             "entriesPerSync": self.entries_per_sync, "messagesPerSync": self.messages_per_sync,
-            "serverCores": self.server_cores, "generator": self.generator, "loadBefore": self.load,
+            "serverCores": self.server_cost.map(|cost| cost.cores),
+            "serverUsEach": self.server_cost.map(|cost| cost.us_each),
+            "generator": self.generator, "loadBefore": self.load,
             "acked": self.stats.acked_ever, "delivered": self.stats.delivered_ever, "hints": self.stats.hints,
             "unanswered": self.stats.unanswered, "socketsLost": self.stats.sockets_lost, "errors": self.stats.errors,
         })

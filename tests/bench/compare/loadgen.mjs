@@ -3,7 +3,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { text as readText } from "node:stream/consumers";
 
@@ -85,15 +84,15 @@ export const chat = {
     const size = ["--nodes=3", `--writers=${setup.writers}`, `--seconds=${setup.seconds ?? CHAT_S}`];
     const { writes } = await report(setup, "bench-im", [`--stoa=${program}`, "--only=writes", ...size]);
 
-    const [{ messagesPerS, serverCores, unanswered, socketsLost, errors, complaints }] = writes;
+    const [{ messagesPerS, serverUsEach, unanswered, socketsLost, errors, complaints }] = writes;
     const complaint = complaints.map((line) => line.trim()).join("; ");
     if (unanswered > 0 || socketsLost > 0 || Object.keys(errors).length > 0) throw new Error(complaint);
     if (messagesPerS === 0) throw new Error("no message was acknowledged");
-    if (serverCores === 0) throw new Error("the nodes' metrics have no CPU time");
-    // The generator divides by the time that is left after its first look at the metrics, which may be next to none.
-    if (serverCores > availableParallelism()) throw new Error("reading the nodes' metrics took most of the run: raise --seconds");
+    if (serverUsEach === 0) throw new Error("the nodes' metrics have no CPU time");
+    if (serverUsEach === undefined) throw new Error("the generator is too old to report the CPU time per message");
+    if (serverUsEach === null) throw new Error("reading the nodes' metrics took most of the run: raise --seconds");
 
     // What remains to complain of are messages that were stored, but not pushed.
-    return { figures: [(serverCores * 1e6) / messagesPerS, messagesPerS], caveat: complaint };
+    return { figures: [serverUsEach, messagesPerS], caveat: complaint };
   },
 };
