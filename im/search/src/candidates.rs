@@ -22,7 +22,7 @@ use crate::{
     feed::{Round, Shared},
     schema::{self, IdHasher},
     snapshot::{self, Segment, Snapshot},
-    terms::{self, Terms},
+    terms,
 };
 
 /// Looking a conversation up in a segment takes as long as checking so many documents.
@@ -77,8 +77,10 @@ impl SearchIndex for CompleteIndex<'_> {
 
 /// The documents that have every term of the words.
 fn words_query(query: &CandidateQuery<'_>) -> tantivy::Result<Box<dyn Query>> {
-    let words: Vec<String> = query.matcher.plain_words().collect();
-    let terms: BTreeSet<&str> = words.iter().flat_map(|word| Terms::of(word)).collect();
+    let mut terms = BTreeSet::new();
+    for word in query.matcher.plain_words() {
+        terms::each_term(&word, |term| _ = terms.insert(term));
+    }
     if terms.is_empty() {
         return Ok(Box::new(AllQuery));
     }
@@ -86,9 +88,9 @@ fn words_query(query: &CandidateQuery<'_>) -> tantivy::Result<Box<dyn Query>> {
     let mut queries: Vec<Box<dyn Query>> = Vec::new();
     let mut pairs = 0;
     for term in terms {
-        match terms::pair_pattern(term) {
+        match term.pair_pattern() {
             None => {
-                let term = Term::from_field_text(schema::TEXT, term);
+                let term = Term::from_field_text(schema::TEXT, &term.text());
                 queries.push(Box::new(TermQuery::new(term, IndexRecordOption::Basic)));
             }
             Some(pattern) if pairs < PAIRS_MAX => {

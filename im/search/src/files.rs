@@ -7,13 +7,13 @@ use tantivy::{
     IndexSettings, IndexWriter, SegmentMeta,
     directory::MmapDirectory,
     index::SegmentId,
-    indexer::{IndexWriterOptions, LogMergePolicy, MergePolicy, NoMergePolicy, UserOperation},
+    indexer::{IndexWriterOptions, LogMergePolicy, MergePolicy, NoMergePolicy},
 };
 
 use crate::{
+    new_segment::EmptyDocument,
     schema::{self, IdHasher},
     snapshot::Snapshot,
-    terms::TermTokenizer,
     update::{RemovalQuery, Update},
 };
 
@@ -51,7 +51,6 @@ impl IndexFiles {
         if let Some(file) = index.validate_checksum()?.into_iter().min() {
             return Err(io::Error::other(format!("{} is damaged", file.display())).into());
         }
-        index.tokenizers().register(schema::TOKENIZER, TermTokenizer::default());
         Ok(Self { index, hasher, complete_before })
     }
 
@@ -60,7 +59,6 @@ impl IndexFiles {
         let settings =
             IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
         let index = tantivy::Index::create(MmapDirectory::open(dir)?, schema::schema(), settings)?;
-        index.tokenizers().register(schema::TOKENIZER, TermTokenizer::default());
         Ok(Self { index, hasher, complete_before: LogTime(0) })
     }
 
@@ -75,11 +73,15 @@ impl IndexFiles {
         complete_before: LogTime,
     ) -> tantivy::Result<()> {
         let mut writer = self.writer()?;
+        let added = update.added.write(&self.index)?;
         if !update.removed.is_empty() {
-            writer.delete_query(Box::new(RemovalQuery(Arc::new(update.removed))))?;
+            let removed = Arc::new(update.removed);
+            let spared = added.as_ref().map(SegmentMeta::id);
+            writer.delete_query(Box::new(RemovalQuery { removed, spared }))?;
         }
-        // As one group, so that tantivy's thread is woken once.
-        writer.run(update.added.into_iter().map(UserOperation::Add))?;
+        if let Some(segment) = added {
+            writer.add_segment(segment)?;
+        }
 
         let mut commit = writer.prepare_commit()?;
         commit.set_payload(&label(self.hasher, complete_before));
@@ -113,7 +115,7 @@ impl IndexFiles {
     }
 
     /// A writer has threads and buffers, so there is one only while there is work.
-    fn writer(&self) -> tantivy::Result<IndexWriter> {
+    fn writer(&self) -> tantivy::Result<IndexWriter<EmptyDocument>> {
         let options = IndexWriterOptions::builder().num_worker_threads(1).num_merge_threads(1);
         let writer = self.index.writer_with_options(options.build())?;
         writer.set_merge_policy(Box::new(NoMergePolicy));
@@ -122,7 +124,7 @@ impl IndexFiles {
 }
 
 /// Deletes the files that the last commit does not name.
-fn close(writer: IndexWriter) -> tantivy::Result<()> {
+fn close(writer: IndexWriter<EmptyDocument>) -> tantivy::Result<()> {
     let collected = writer.garbage_collect_files().wait()?;
     if let Some(file) = collected.failed_to_delete_files.first() {
         return Err(io::Error::other(format!("{} cannot be deleted", file.display())).into());

@@ -243,7 +243,12 @@ impl<'a> Writer<'a> {
         self.write_pending()?;
         catch_up::run(self, since)?;
         self.catching_up_since = None;
-        self.commit_pending()?;
+        if self.is_blank() {
+            // A commit would have nothing to record, so a node without chat starts no writer.
+            self.publish(0, 0)?;
+        } else {
+            self.commit_pending()?;
+        }
 
         let mut state = self.shared.state.lock();
         let is_complete = state.missed_since.is_none() && !state.is_damaged;
@@ -251,6 +256,11 @@ impl<'a> Writer<'a> {
         drop(state);
         tracing::debug!(messages = self.snapshot.messages(), "the search index has caught up");
         self.erase()
+    }
+
+    /// Whether the files have no message, and claim to be complete up to no time.
+    fn is_blank(&self) -> bool {
+        self.snapshot.segments.is_empty() && self.files.complete_before == LogTime(0)
     }
 
     fn erase(&mut self) -> Result<(), Interruption> {

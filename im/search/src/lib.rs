@@ -7,8 +7,8 @@
 //! index with the rows; a rebuild is that comparison with an empty index. Meanwhile searches scan.
 //!
 //! Codemap: `feed` the changes in memory; `indexer` the thread; `catch_up` the comparison; `files`
-//! the folder, commits and merges; `update` what a commit changes; `schema` documents; `terms`
-//! their tokens; `snapshot` reading; `candidates` answering.
+//! the folder, commits and merges; `update` what a commit changes; `new_segment` what it adds;
+//! `schema` documents; `terms` their tokens; `snapshot` reading; `candidates` answering.
 
 mod candidates;
 mod catch_up;
@@ -16,6 +16,7 @@ mod clock;
 mod feed;
 mod files;
 mod indexer;
+mod new_segment;
 mod schema;
 mod snapshot;
 mod terms;

@@ -3,12 +3,12 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use proto::im::{ConversationId, Message, UserId};
-use tantivy::{
-    TantivyDocument,
-    schema::{FAST, Field, INDEXED, IndexRecordOption, Schema, TextFieldIndexing, TextOptions},
+use tantivy::schema::{
+    FAST, Field, INDEXED, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
 };
 
-pub(crate) const TOKENIZER: &str = "terms";
+/// Only a name in the files: the terms are made by [`crate::terms`].
+const TOKENIZER: &str = "terms";
 pub(crate) const TEXT: Field = Field::from_field_id(0);
 pub(crate) const CONVERSATION: Field = Field::from_field_id(1);
 pub(crate) const SEQ: Field = Field::from_field_id(2);
@@ -16,8 +16,8 @@ pub(crate) const AT: Field = Field::from_field_id(3);
 pub(crate) const EDITS: Field = Field::from_field_id(4);
 pub(crate) const SENDER: Field = Field::from_field_id(5);
 
-/// What a document needs beside its text, in bytes.
-const COLUMN_BYTES: usize = 48;
+/// The names of the fields from [`CONVERSATION`] on.
+pub(crate) const COLUMNS: [&str; 5] = ["conversation", "seq", "at", "edits", "sender"];
 
 /// The fields, in the order of their ids.
 pub(crate) fn schema() -> Schema {
@@ -28,8 +28,9 @@ pub(crate) fn schema() -> Schema {
 
     let mut schema = Schema::builder();
     schema.add_text_field("text", TextOptions::default().set_indexing_options(terms));
-    schema.add_u64_field("conversation", INDEXED | FAST);
-    for column in ["seq", "at", "edits", "sender"] {
+    let [conversation, others @ ..] = COLUMNS;
+    schema.add_u64_field(conversation, INDEXED | FAST);
+    for column in others {
         schema.add_u64_field(column, FAST);
     }
     schema.build()
@@ -64,19 +65,8 @@ impl IdHasher {
     }
 }
 
-/// The document of a message, with its plain text.
-pub(crate) fn document(
-    hasher: IdHasher,
-    conversation: u64,
-    message: &Message,
-    text: &str,
-) -> TantivyDocument {
-    let mut document = TantivyDocument::with_capacity(text.len() + COLUMN_BYTES);
-    document.add_text(TEXT, text);
-    document.add_u64(CONVERSATION, conversation);
-    document.add_u64(SEQ, message.seq.0);
-    document.add_u64(AT, message.at.0);
-    document.add_u64(EDITS, message.edits.into());
-    document.add_u64(SENDER, hasher.sender(message.sender.as_ref()));
-    document
+/// A message's values of [`COLUMNS`].
+pub(crate) fn row(hasher: IdHasher, conversation: u64, message: &Message) -> [u64; COLUMNS.len()] {
+    let sender = hasher.sender(message.sender.as_ref());
+    [conversation, message.seq.0, message.at.0, message.edits.into(), sender]
 }

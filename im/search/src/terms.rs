@@ -4,94 +4,70 @@
 //! runs of other characters. Every three in a row are a term, and so is a run of two, a *pair*. A
 //! run of one has no term, and rules no message out.
 
-use std::str::Chars;
-
-use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
-
 /// From the CJK radicals on, a character says enough by itself. Hangul is not among these, because
 /// folding takes its syllables apart.
 const FIRST_ALONE: char = '\u{2e80}';
+/// The bits of a character's place in a [`TextTerm`].
+const CHAR_BITS: u32 = 21;
+const CHAR_MASK: u64 = (1 << CHAR_BITS) - 1;
+const TERM_MASK: u64 = (1 << (3 * CHAR_BITS)) - 1;
 
-/// The terms of a folded text, with repetitions.
-pub(crate) struct Terms<'a> {
-    rest: Chars<'a>,
-    follows_run: bool,
-}
+/// One to three characters in a number, the first in the highest place. A place holds the code
+/// point plus one, or zero. So terms have the order of their texts, which the dictionary needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct TextTerm(u64);
 
-impl<'a> Terms<'a> {
-    pub(crate) fn of(text: &'a str) -> Self {
-        Self { rest: text.chars(), follows_run: false }
+impl TextTerm {
+    pub(crate) fn text(self) -> String {
+        self.chars().collect()
+    }
+
+    /// For a pair in a query, the regular expression of the terms that contain it.
+    pub(crate) fn pair_pattern(self) -> Option<String> {
+        let codes: Vec<u32> = self.chars().map(u32::from).collect();
+        let [first, second] = codes[..] else { return None };
+        Some(format!(r".?\x{{{first:x}}}\x{{{second:x}}}.?"))
+    }
+
+    fn chars(self) -> impl Iterator<Item = char> {
+        [2 * CHAR_BITS, CHAR_BITS, 0].into_iter().filter_map(move |shift| {
+            let place = u32::try_from((self.0 >> shift) & CHAR_MASK).ok()?;
+            char::from_u32(place.checked_sub(1)?)
+        })
     }
 }
 
-impl<'a> Iterator for Terms<'a> {
-    type Item = &'a str;
+/// Visits the terms of a folded text, with repetitions.
+pub(crate) fn each_term(text: &str, mut visit: impl FnMut(TextTerm)) {
+    // Up to three characters of the current run, the last in the lowest place.
+    let mut run = 0;
+    for letter in text.chars() {
+        let place = u64::from(letter) + 1;
+        let is_space = letter.is_whitespace();
+        if letter < FIRST_ALONE && !is_space {
+            run = ((run << CHAR_BITS) | place) & TERM_MASK;
+            if run >> (2 * CHAR_BITS) != 0 {
+                visit(TextTerm(run));
+            }
+            continue;
+        }
 
-    fn next(&mut self) -> Option<&'a str> {
-        loop {
-            let text = self.rest.as_str();
-            let first = self.rest.next()?;
-            let begins_run = !std::mem::replace(&mut self.follows_run, is_in_run(first));
-            if first.is_whitespace() {
-                continue;
-            }
-            if first >= FIRST_ALONE {
-                return text.get(..first.len_utf8());
-            }
-
-            let mut run = self.rest.clone().take_while(|next| is_in_run(*next)).map(char::len_utf8);
-            let Some(second) = run.next() else { continue };
-            let third = run.next();
-            if third.is_some() || begins_run {
-                return text.get(..first.len_utf8() + second + third.unwrap_or(0));
-            }
+        if let Some(pair) = as_pair(run) {
+            visit(pair);
+        }
+        run = 0;
+        if !is_space {
+            visit(TextTerm(place << (2 * CHAR_BITS)));
         }
     }
-}
 
-fn is_in_run(letter: char) -> bool {
-    letter < FIRST_ALONE && !letter.is_whitespace()
-}
-
-/// For a pair in a query, the regular expression of the terms that contain it.
-pub(crate) fn pair_pattern(term: &str) -> Option<String> {
-    let codes: Vec<u32> = term.chars().map(u32::from).collect();
-    let [first, second] = codes[..] else { return None };
-    Some(format!(r".?\x{{{first:x}}}\x{{{second:x}}}.?"))
-}
-
-/// [`Terms`] for tantivy.
-#[derive(Clone, Default)]
-pub(crate) struct TermTokenizer(Token);
-
-pub(crate) struct TermStream<'a> {
-    terms: Terms<'a>,
-    token: &'a mut Token,
-}
-
-impl Tokenizer for TermTokenizer {
-    type TokenStream<'a> = TermStream<'a>;
-
-    fn token_stream<'a>(&'a mut self, text: &'a str) -> TermStream<'a> {
-        // The index has no positions, but tantivy adds to this one.
-        self.0.position = 0;
-        TermStream { terms: Terms::of(text), token: &mut self.0 }
+    if let Some(pair) = as_pair(run) {
+        visit(pair);
     }
 }
 
-impl TokenStream for TermStream<'_> {
-    fn advance(&mut self) -> bool {
-        let Some(term) = self.terms.next() else { return false };
-        self.token.text.clear();
-        self.token.text.push_str(term);
-        true
-    }
-
-    fn token(&self) -> &Token {
-        self.token
-    }
-
-    fn token_mut(&mut self) -> &mut Token {
-        self.token
-    }
+/// The term of a run that has ended, if it has two characters.
+fn as_pair(run: u64) -> Option<TextTerm> {
+    let is_pair = run >> CHAR_BITS != 0 && run >> (2 * CHAR_BITS) == 0;
+    is_pair.then_some(TextTerm(run << CHAR_BITS))
 }

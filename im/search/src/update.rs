@@ -7,12 +7,16 @@ use std::{
 
 use proto::im::{Body, Message, Sequence};
 use tantivy::{
-    BitSet, DocId, Score, SegmentReader, TantivyDocument, TantivyError,
-    query::{BitSetDocSet, ConstScorer, EnableScoring, Explanation, Query, Scorer, Weight},
+    BitSet, DocId, Score, SegmentReader, TantivyError,
+    index::SegmentId,
+    query::{
+        BitSetDocSet, ConstScorer, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight,
+    },
 };
 
 use crate::{
     feed::{CHANGE_BYTES, Change, Round},
+    new_segment::NewSegment,
     schema::{self, IdHasher},
     snapshot,
 };
@@ -21,7 +25,7 @@ use crate::{
 pub(crate) struct Update {
     hasher: IdHasher,
     pub(crate) removed: BTreeMap<u64, RemovedMessages>,
-    pub(crate) added: Vec<TantivyDocument>,
+    pub(crate) added: NewSegment,
     /// About what it takes in memory.
     pub(crate) bytes: usize,
 }
@@ -34,8 +38,8 @@ pub(crate) struct RemovedMessages {
 }
 
 impl Update {
-    pub(crate) const fn new(hasher: IdHasher) -> Self {
-        Self { hasher, removed: BTreeMap::new(), added: Vec::new(), bytes: 0 }
+    pub(crate) fn new(hasher: IdHasher) -> Self {
+        Self { hasher, removed: BTreeMap::new(), added: NewSegment::new(hasher), bytes: 0 }
     }
 
     /// The update for some changes. Text that came and went among them never reaches the disk.
@@ -73,7 +77,7 @@ impl Update {
         let text = state_chat::plain_text(content);
 
         self.bytes += text.len() + 2 * CHANGE_BYTES;
-        self.added.push(schema::document(self.hasher, conversation, message, &text));
+        self.added.add(conversation, message, &text);
     }
 
     pub(crate) fn remove(&mut self, conversation: u64, seq: Sequence) {
@@ -90,7 +94,11 @@ impl Update {
 /// The documents to remove, as one query. A term for each message would be simpler, but would cost
 /// every message an entry in the dictionary.
 #[derive(Clone, Debug)]
-pub(crate) struct RemovalQuery(pub(crate) Arc<BTreeMap<u64, RemovedMessages>>);
+pub(crate) struct RemovalQuery {
+    pub(crate) removed: Arc<BTreeMap<u64, RemovedMessages>>,
+    /// The segment that the same update adds. It has the new texts of edited messages.
+    pub(crate) spared: Option<SegmentId>,
+}
 
 impl Query for RemovalQuery {
     fn weight(&self, _: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {
@@ -100,11 +108,14 @@ impl Query for RemovalQuery {
 
 impl Weight for RemovalQuery {
     fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
+        if self.spared == Some(segment.segment_id()) {
+            return Ok(Box::new(EmptyScorer));
+        }
         let seqs = snapshot::column(segment, schema::SEQ)?;
         let conversations = segment.inverted_index(schema::CONVERSATION)?;
 
         let mut documents = BitSet::with_max_value(segment.max_doc());
-        for (conversation, removed) in self.0.iter() {
+        for (conversation, removed) in self.removed.iter() {
             snapshot::each_document(&conversations, *conversation, |document| {
                 let seq = Sequence(seqs.get_val(document));
                 if seq < removed.below || removed.seqs.contains(&seq) {

@@ -6,3 +6,4 @@ mod finding;
 mod histories;
 mod node;
 mod rebuild;
+mod segments;
