@@ -1,7 +1,5 @@
 //! Fuzz target for the RTSP client's handling of camera responses.
 
-use std::sync::LazyLock;
-
 use live_core::media::{Demuxed, Unit};
 use live_origin::{Dialer, rtsp::Player};
 use tokio::{
@@ -9,8 +7,6 @@ use tokio::{
     net::TcpListener,
     runtime::Builder,
 };
-
-static DIALER: LazyLock<Dialer> = LazyLock::new(|| Dialer::new().expect("system certificates"));
 
 /// All that a camera ever says, whatever it is asked.
 pub fn camera(data: &[u8]) {
@@ -32,7 +28,7 @@ pub fn camera(data: &[u8]) {
 
 async fn play(url: &str, at: std::net::SocketAddr) {
     let url = url.parse().expect("an address");
-    let Ok(mut player) = Player::open(&DIALER, &url, &[at]).await else { return };
+    let Ok(mut player) = Player::open(&Dialer::default(), &url, &[at]).await else { return };
     while let Ok(Some(demuxed)) = player.next().await {
         if let Demuxed::Unit(Unit::Frame(frame)) = demuxed {
             assert!(frame.dts <= frame.pts, "shown before it is decoded");

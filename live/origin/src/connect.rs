@@ -7,6 +7,8 @@ use rustls_platform_verifier::BuilderVerifierExt as _;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::TcpStream,
+    sync::OnceCell,
+    task::spawn_blocking,
     time::timeout,
 };
 use tokio_rustls::TlsConnector;
@@ -18,27 +20,19 @@ const CONNECTS_WITHIN: Duration = Duration::from_secs(10);
 pub(crate) trait TcpOrTls: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<P: AsyncRead + AsyncWrite + Unpin + Send> TcpOrTls for P {}
 
-/// Connects to other servers.
-#[derive(Clone)]
+/// Connects to other servers. By default, one that is reached by TLS must have a certificate that
+/// the system trusts.
+#[derive(Clone, Default)]
 pub struct Dialer {
-    tls: Arc<ClientConfig>,
+    /// Made for the first connection with TLS, because that reads the system's certificates.
+    tls: Arc<OnceCell<Arc<ClientConfig>>>,
 }
 
 impl Dialer {
-    /// Servers that are reached by TLS must have a certificate that the system trusts.
-    ///
-    /// # Errors
-    /// The system's certificates cannot be read.
-    pub fn new() -> Result<Self, rustls::Error> {
-        let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions()?.with_platform_verifier()?;
-        Ok(Self::with_tls(Arc::new(builder.with_no_client_auth())))
-    }
-
     /// Connects with TLS of one's own, such as for a private certificate authority.
     #[must_use]
-    pub const fn with_tls(tls: Arc<ClientConfig>) -> Self {
-        Self { tls }
+    pub fn with_tls(tls: Arc<ClientConfig>) -> Self {
+        Self { tls: Arc::new(OnceCell::from(tls)) }
     }
 
     /// Connects to a server at one of some addresses; `secured`: by TLS, if the server can show
@@ -56,7 +50,8 @@ impl Dialer {
                 return Ok(Box::new(socket) as Box<dyn TcpOrTls>);
             }
             let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-            let pipe = TlsConnector::from(Arc::clone(&self.tls)).connect(name, socket).await?;
+            let tls = self.tls.get_or_try_init(system_tls).await?;
+            let pipe = TlsConnector::from(Arc::clone(tls)).connect(name, socket).await?;
             Ok(Box::new(pipe) as Box<dyn TcpOrTls>)
         };
         timeout(CONNECTS_WITHIN, connecting)
@@ -69,4 +64,17 @@ impl fmt::Debug for Dialer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Dialer").finish_non_exhaustive()
     }
+}
+
+/// TLS that trusts whom the system trusts.
+async fn system_tls() -> io::Result<Arc<ClientConfig>> {
+    let read = || -> Result<ClientConfig, rustls::Error> {
+        let builder = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+        let builder = builder.with_safe_default_protocol_versions()?.with_platform_verifier()?;
+        Ok(builder.with_no_client_auth())
+    };
+    let tls = spawn_blocking(read).await?.map_err(|error| {
+        io::Error::other(format!("the system's certificates cannot be read: {error}"))
+    })?;
+    Ok(Arc::new(tls))
 }

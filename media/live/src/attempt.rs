@@ -188,7 +188,7 @@ impl Run<'_> {
             Some(text) => {
                 let url =
                     text.parse().map_err(|cause| Fault::new(FaultKind::SourceRefused, cause))?;
-                Source::Url { url, text, dialer: Dialer::new().ok() }
+                Source::Url { url, text, dialer: Dialer::default() }
             }
             None => Source::Stream(self.spec.task.stream.as_str().into()),
         })

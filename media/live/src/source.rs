@@ -31,8 +31,7 @@ pub(crate) enum Source {
         url: PullUrl,
         /// The URL with its secrets.
         text: String,
-        /// `None`: the system's certificates cannot be read.
-        dialer: Option<Dialer>,
+        dialer: Dialer,
     },
 }
 
@@ -91,7 +90,7 @@ impl Source {
             Self::Url { url, text, dialer } => {
                 let fault = |error| fault(&error, text, &url.to_string());
                 let inside = node.context.access.get().private_networks;
-                let mut reader = url.open(dialer.as_ref(), inside).await.map_err(fault)?;
+                let mut reader = url.open(dialer, inside).await.map_err(fault)?;
                 let unit = reader.next().await.map_err(fault)?;
                 (Input::Pull(reader), vec![unit])
             }

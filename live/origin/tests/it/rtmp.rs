@@ -121,7 +121,7 @@ async fn a_server_that_dies_gets_the_stream_again_when_it_is_back() {
     let address = serve(&registry).await;
     let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
     let target = format!("rtmp://127.0.0.1:{free}/live/copy");
-    let pusher = Pusher::new(registry.clone(), Dialer::new().unwrap(), Arc::new(Loopback));
+    let pusher = Pusher::new(registry.clone(), Dialer::default(), Arc::new(Loopback));
     let push = pusher.push(&"show".into(), &target).unwrap();
     assert_eq!(push.state(), PushState::Idle);
     let _publisher = publish(&format!("rtmp://{address}/live/show"), 60);
@@ -170,7 +170,7 @@ async fn a_push_over_tls_arrives_whole_where_the_certificate_is_trusted() {
     let url = format!("rtmps://localhost:{port}/live/copy");
     let publisher = here.publish_as(&"show".into()).unwrap();
 
-    let distrustful = Pusher::new(here.clone(), Dialer::new().unwrap(), Arc::new(Loopback))
+    let distrustful = Pusher::new(here.clone(), Dialer::default(), Arc::new(Loopback))
         .push(&"show".into(), &url)
         .unwrap();
     let mut states = distrustful.states();
@@ -280,8 +280,7 @@ async fn what_another_server_sends_is_played_from_there_piece_by_piece() {
     until("nginx listens", || async { TcpStream::connect(free).await.is_ok() }).await;
     let url = format!("rtmp://{free}/live/show");
     let _publisher = publish(&url, 60);
-    let mut player =
-        Player::open(&Dialer::new().unwrap(), url.parse().unwrap(), &[free]).await.unwrap();
+    let mut player = Player::open(&Dialer::default(), url.parse().unwrap(), &[free]).await.unwrap();
     let (mut frames, mut audio_frames) = (Vec::new(), Vec::new());
     while frames.len() < 30 || audio_frames.len() < 30 {
         let unit = timeout(Duration::from_secs(30), player.next()).await.expect("it goes on");

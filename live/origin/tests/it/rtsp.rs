@@ -46,7 +46,7 @@ async fn camera(folder: &Path, codec: &str) -> (Child, SocketAddr) {
 }
 
 async fn open(url: &str, at: SocketAddr) -> Result<Player, RtspError> {
-    Player::open(&Dialer::new().unwrap(), &url.parse().unwrap(), &[at]).await
+    Player::open(&Dialer::default(), &url.parse().unwrap(), &[at]).await
 }
 
 #[tokio::test]

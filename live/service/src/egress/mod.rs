@@ -62,8 +62,8 @@ pub(super) struct EgressContext {
     recordings: Recordings,
     /// Where exported images and segments go.
     buckets: Buckets,
-    /// Sends streams on; `None`: the system's certificates cannot be read.
-    pusher: Option<Pusher>,
+    /// Sends streams on.
+    pusher: Pusher,
     /// They open sealed targets.
     keys: Keys,
     requests: mpsc::Sender<TapRequest>,
@@ -82,17 +82,13 @@ impl EgressContext {
         guard: &TargetGuard,
         keys: &Keys,
     ) -> Self {
-        let dialer = Dialer::new().inspect_err(|error| {
-            tracing::error!(%error, "egress pushes are unavailable");
-        });
-        let pusher = |dialer| Pusher::new(registry.clone(), dialer, Arc::new(guard.clone()));
         Self {
             worker,
             images,
             registry: registry.clone(),
             recordings: recordings.clone(),
             buckets: Buckets::default(),
-            pusher: dialer.ok().map(pusher),
+            pusher: Pusher::new(registry.clone(), Dialer::default(), Arc::new(guard.clone())),
             keys: keys.clone(),
             requests,
             reports: reports.clone(),
@@ -105,8 +101,8 @@ impl EgressContext {
         Self { buckets: buckets.clone(), ..self }
     }
 
-    /// What pushes streams to other servers, if this node can.
-    pub(crate) fn pusher(&self) -> Option<Pusher> {
+    /// What pushes streams to other servers.
+    pub(crate) fn pusher(&self) -> Pusher {
         self.pusher.clone()
     }
 

@@ -72,7 +72,7 @@ impl PushGuard for TargetGuard {
 
 /// Where an egress is pushed to.
 pub(super) struct Pushes {
-    pusher: Option<Pusher>,
+    pusher: Pusher,
     /// They open sealed targets.
     keys: Keys,
     /// The version of the spec they follow.
@@ -83,7 +83,7 @@ pub(super) struct Pushes {
 }
 
 impl Pushes {
-    pub(super) fn new(pusher: Option<Pusher>, keys: Keys) -> Self {
+    pub(super) fn new(pusher: Pusher, keys: Keys) -> Self {
         Self { pusher, keys, version: 0, all: Vec::new(), news: Arc::default() }
     }
 
@@ -110,7 +110,7 @@ impl Pushes {
             tracing::warn!(egress = %egress.id, ?target, "no API key of this node opens a push target");
             return None;
         };
-        let push = self.pusher.as_ref()?.push(&egress.stream, &url);
+        let push = self.pusher.push(&egress.stream, &url);
         let push = push.inspect_err(|error| {
             tracing::warn!(egress = %egress.id, ?target, %error, "invalid push target");
         });

@@ -31,12 +31,11 @@ use self::target::{PushStarter, TargetPush};
 /// How often pushes are looked at for a report, and interrupted streams for their end.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// Starts forwarding the streams that are published to this node. Without a pusher, their targets
-/// fail.
+/// Starts forwarding the streams that are published to this node.
 pub(crate) fn start(
     log: &LogClient,
     registry: &StreamRegistry,
-    pusher: Option<Pusher>,
+    pusher: Pusher,
     keys: &Keys,
 ) -> Runner {
     let forwarder = Arc::new(Forwarder {

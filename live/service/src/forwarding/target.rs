@@ -19,15 +19,13 @@ enum StartFault {
     Locked,
     #[error("the stream's node pushes to {PUSHES_MAX} targets already")]
     Full,
-    #[error("the stream's node cannot read its system's certificates")]
-    Unavailable,
     #[error(transparent)]
     Url(#[from] TargetError),
 }
 
 /// Starts the pushes of this node.
 pub(super) struct PushStarter {
-    pusher: Option<Pusher>,
+    pusher: Pusher,
     /// They open sealed targets.
     keys: Keys,
     slots: Arc<Semaphore>,
@@ -48,15 +46,14 @@ pub(super) struct TargetPush {
 }
 
 impl PushStarter {
-    pub(super) fn new(pusher: Option<Pusher>, keys: Keys) -> Self {
+    pub(super) fn new(pusher: Pusher, keys: Keys) -> Self {
         Self { pusher, keys, slots: Arc::new(Semaphore::new(PUSHES_MAX)) }
     }
 
     fn start(&self, stream: &StreamName, sealed: &Target) -> Result<RunningPush, StartFault> {
-        let pusher = self.pusher.as_ref().ok_or(StartFault::Unavailable)?;
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| StartFault::Full)?;
         let target = stream_keys::open_target(&self.keys, sealed).ok_or(StartFault::Locked)?;
-        Ok(RunningPush { push: pusher.push(stream, &target.url)?, _slot: slot })
+        Ok(RunningPush { push: self.pusher.push(stream, &target.url)?, _slot: slot })
     }
 }
 

@@ -24,8 +24,8 @@ fn keys(name: &str) -> Keys {
 /// Starts forwarding under the API key `shop`. Private addresses are refused.
 fn start(log: &LogClient, registry: &StreamRegistry) {
     let guard = Arc::new(TargetGuard::default());
-    let pusher = Pusher::new(registry.clone(), Dialer::new().unwrap(), guard);
-    super::start(log, registry, Some(pusher), &keys("shop"));
+    let pusher = Pusher::new(registry.clone(), Dialer::default(), guard);
+    super::start(log, registry, pusher, &keys("shop"));
 }
 
 fn states(log: &LogClient) -> Option<Vec<TargetState>> {

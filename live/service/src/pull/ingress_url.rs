@@ -118,7 +118,7 @@ impl UrlWorker {
                 Ok(IngressReader::Mp4(reader))
             }
             IngressSource::Stream(url) => {
-                let mut reader = url.open(self.pulls.dialer.as_ref(), allows_private).await?;
+                let mut reader = url.open(&self.pulls.dialer, allows_private).await?;
                 if let PullReader::Hls(segments) = &mut reader {
                     segments.play_whole();
                 }

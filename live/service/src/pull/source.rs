@@ -55,8 +55,6 @@ pub enum PullError {
         "the address resolves to this machine or a private network; live.pull_private_networks allows it"
     )]
     PrivateAddress,
-    #[error("the system's certificates cannot be read")]
-    NoRootCertificates,
     #[error("host name does not resolve: {0}")]
     Name(#[source] io::Error),
     #[error(transparent)]
@@ -167,20 +165,14 @@ impl PullUrl {
     ///
     /// # Errors
     /// The address is not allowed, or its server does not serve the stream.
-    pub async fn open(
-        &self,
-        dialer: Option<&Dialer>,
-        inside: bool,
-    ) -> Result<PullReader, PullError> {
+    pub async fn open(&self, dialer: &Dialer, inside: bool) -> Result<PullReader, PullError> {
         match &self.way {
             PullProtocol::Rtmp(target) => {
-                let dialer = dialer.ok_or(PullError::NoRootCertificates)?;
                 let at = resolve(&target.host, target.port, inside).await?;
                 let player = rtmp::Player::open(dialer, target.clone(), &at).await?;
                 Ok(PullReader::Rtmp(Box::new(player)))
             }
             PullProtocol::Rtsp(url) => {
-                let dialer = dialer.ok_or(PullError::NoRootCertificates)?;
                 let at = resolve_url(url, inside).await?;
                 Ok(PullReader::Rtsp(Box::new(rtsp::Player::open(dialer, url, &at).await?)))
             }

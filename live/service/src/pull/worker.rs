@@ -52,8 +52,7 @@ pub(super) struct Health {
 /// Runs this node's pulls.
 pub(super) struct PullWorker {
     registry: StreamRegistry,
-    /// `None`: the system's certificates cannot be read.
-    pub(super) dialer: Option<Dialer>,
+    pub(super) dialer: Dialer,
     /// Whether sources may be on this machine or in private networks.
     pub(super) allows_private: Reloadable<bool>,
     pub(super) keys: SealingKeys,
@@ -69,12 +68,9 @@ impl PullWorker {
         allows_private: bool,
         pulls_max: usize,
     ) -> Self {
-        let dialer = Dialer::new().inspect_err(|error| {
-            tracing::error!(%error, "RTMP and RTSP pulls are unavailable");
-        });
         let (slots, warned) = (Semaphore::new(pulls_max), Mutex::default());
         let allows_private = Reloadable::new(allows_private);
-        Self { registry, dialer: dialer.ok(), allows_private, keys, slots, warned }
+        Self { registry, dialer: Dialer::default(), allows_private, keys, slots, warned }
     }
 
     /// The source of a job, if this node can decrypt it.
@@ -141,7 +137,7 @@ impl PullWorker {
         state: &watch::Sender<PullState>,
         publisher: &mut Option<Publisher>,
     ) -> Result<(), PullError> {
-        let mut reader = source.open(self.dialer.as_ref(), *self.allows_private.get()).await?;
+        let mut reader = source.open(&self.dialer, *self.allows_private.get()).await?;
         let mut demuxed = reader.next_demuxed().await?;
         let publisher = publisher.insert(self.acquire(&stream.into()).await?);
         tracing::info!(%stream, %source, "pull connected");

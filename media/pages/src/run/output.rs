@@ -127,7 +127,7 @@ impl Output {
         self.pushes.retain(|(url, _)| urls.contains(url));
         for url in urls {
             if !self.pushes.iter().any(|(known, _)| known == url) {
-                let dialer = Dialer::new().map_err(|error| failed(&error))?;
+                let dialer = Dialer::default();
                 let pusher = Pusher::new(self.registry.clone(), dialer, Arc::clone(&self.guard));
                 let push = pusher.push(&self.stream, url);
                 self.pushes.push((url.clone(), push.map_err(|error| failed(&error))?));
