@@ -1,6 +1,6 @@
 //! Requests to the operator's classifier.
 
-use std::{error::Error, fmt, io, iter, time::Duration};
+use std::{error::Error, fmt, iter, time::Duration};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use media_model::{
@@ -9,6 +9,7 @@ use media_model::{
     review::{ReviewState, ScoredLabel},
 };
 use platform_auth::Reloadable;
+use platform_outbound::LazyClient;
 use reqwest::{
     Client, RequestBuilder, Response, StatusCode, Url,
     header::{ACCEPT, CONTENT_TYPE, RETRY_AFTER},
@@ -30,7 +31,7 @@ const QUOTE_CHARS_MAX: usize = 200;
 #[derive(Clone)]
 pub struct Classifier {
     config: Reloadable<Config>,
-    client: Client,
+    client: LazyClient,
 }
 
 /// Why one request brought no answer.
@@ -41,16 +42,13 @@ struct Failure {
 
 impl Classifier {
     /// The classifier of a checked configuration, which need not name one.
-    ///
-    /// # Errors
-    /// No HTTP client can be made.
-    pub fn new(config: &Config) -> io::Result<Self> {
+    #[must_use]
+    pub fn new(config: &Config) -> Self {
         for result in ["pass", "mark", "block", "fault"] {
             snapshots_total(result).increment(0);
         }
-        let builder = platform_outbound::client_builder().connect_timeout(CONNECT_WITHIN);
-        let client = builder.build().map_err(io::Error::other)?;
-        Ok(Self { config: Reloadable::new(config.clone()), client })
+        let builder = || platform_outbound::client_builder().connect_timeout(CONNECT_WITHIN);
+        Self { config: Reloadable::new(config.clone()), client: LazyClient::new(builder) }
     }
 
     /// Applies a checked configuration.
@@ -124,7 +122,8 @@ impl Classifier {
     }
 
     async fn ask_once(&self, config: &Config, jpeg: &[u8]) -> Result<Vec<u8>, Failure> {
-        let response = self.request(config, jpeg).send().await.map_err(unreachable)?;
+        let client = self.client.get().map_err(unreachable)?;
+        let response = Self::request(client, config, jpeg).send().await.map_err(unreachable)?;
         let status = response.status();
         let retry_after = retry_after(&response);
         let body = body(response).await?;
@@ -135,8 +134,8 @@ impl Classifier {
         Err(Failure { fault: refusal(config, status, &body), retry_after })
     }
 
-    fn request(&self, config: &Config, jpeg: &[u8]) -> RequestBuilder {
-        let mut request = self.client.post(&config.server_url);
+    fn request(client: &Client, config: &Config, jpeg: &[u8]) -> RequestBuilder {
+        let mut request = client.post(&config.server_url);
         request = request.timeout(Duration::from_secs(config.timeout_s));
         request = request.header(ACCEPT, "application/json");
         if !config.server_key.is_empty() {

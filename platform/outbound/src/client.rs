@@ -1,6 +1,6 @@
 //! HTTP clients: the settings that all of them share, and the guard for URLs that callers choose.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Url, redirect::Policy};
 
@@ -15,6 +15,34 @@ const USER_AGENT: &str = concat!("stoa/", env!("CARGO_PKG_VERSION"));
 /// that the operator has named; for other URLs, build a [`GuardedClient`] of it.
 pub fn client_builder() -> ClientBuilder {
     Client::builder().user_agent(USER_AGENT).redirect(Policy::none())
+}
+
+/// The client of a service that may never send a request. It is built for the first one, because
+/// that reads the system's certificates. Clones share it.
+#[derive(Clone, Debug)]
+pub struct LazyClient {
+    builder: fn() -> ClientBuilder,
+    client: Arc<OnceLock<Client>>,
+}
+
+impl LazyClient {
+    /// A client with the settings of `builder`.
+    #[must_use]
+    pub fn new(builder: fn() -> ClientBuilder) -> Self {
+        Self { builder, client: Arc::default() }
+    }
+
+    /// Returns the client. The first call blocks for some milliseconds.
+    ///
+    /// # Errors
+    /// The system's certificates cannot be read. The next call tries again.
+    pub fn get(&self) -> reqwest::Result<&Client> {
+        if let Some(client) = self.client.get() {
+            return Ok(client);
+        }
+        let client = (self.builder)().build()?;
+        Ok(self.client.get_or_init(|| client))
+    }
 }
 
 /// Which addresses a [`GuardedClient`] connects to.
@@ -91,12 +119,30 @@ impl GuardedClient {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
     use tokio::{
         io::{AsyncReadExt as _, AsyncWriteExt as _},
         net::TcpListener,
     };
 
-    use super::{GuardedClient, PrivateAddress, Reach, client_builder};
+    use super::{GuardedClient, LazyClient, PrivateAddress, Reach, client_builder};
+
+    #[tokio::test]
+    async fn a_lazy_client_is_built_once_for_all_clones_and_again_after_a_failure() {
+        static BUILDS: AtomicU32 = AtomicU32::new(0);
+        let client = LazyClient::new(|| match BUILDS.fetch_add(1, Ordering::Relaxed) {
+            0 => client_builder().user_agent("not\nvalid"),
+            _ => client_builder(),
+        });
+        let clone = client.clone();
+        assert_eq!(BUILDS.load(Ordering::Relaxed), 0);
+
+        assert!(client.get().is_err());
+        assert!(client.get().is_ok());
+        assert!(clone.get().is_ok());
+        assert_eq!(BUILDS.load(Ordering::Relaxed), 2);
+    }
 
     #[tokio::test]
     async fn a_redirect_is_followed_only_within_reach_and_limit() {

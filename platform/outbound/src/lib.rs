@@ -12,6 +12,6 @@ mod signature;
 
 pub use self::{
     address::{PrivateAddress, ResolveError, resolve},
-    client::{GuardedClient, Reach, client_builder},
+    client::{GuardedClient, LazyClient, Reach, client_builder},
     signature::sign,
 };

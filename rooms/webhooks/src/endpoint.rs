@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use aws_lc_rs::digest::{SHA256, digest};
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
+use platform_outbound::LazyClient;
 use proto::time::LogTime;
 use reqwest::{
     ClientBuilder, RequestBuilder, StatusCode, Url,
@@ -141,7 +142,7 @@ pub(crate) struct Endpoints {
     pub(crate) receivers: Reloadable<Receivers>,
     pub(crate) keys: Keys,
     pub(crate) archive: Archive,
-    client: reqwest::Client,
+    client: LazyClient,
 }
 
 impl Endpoints {
@@ -149,12 +150,17 @@ impl Endpoints {
         if !config.urls.is_empty() && !keys.contains(&config.api_key) {
             return Err(WebhookError::UnknownKey);
         }
-        let receivers = Reloadable::new(Receivers::parse(config)?);
+        let receivers = Receivers::parse(config)?;
+        let client = LazyClient::new(client_builder);
+        if !receivers.urls.is_empty() {
+            // A node that could send nothing says so at its start.
+            client.get().map_err(WebhookError::Client)?;
+        }
         Ok(Self {
-            receivers,
+            receivers: Reloadable::new(receivers),
             keys,
             archive: Archive::default(),
-            client: client_builder().build().map_err(WebhookError::Client)?,
+            client,
         })
     }
 
@@ -189,7 +195,9 @@ impl Endpoints {
             Format::LiveKit => Some(self.send_event(receiver, webhook, dropped, log.now()).await),
             Format::Tencent(template) => match tencent::body(log, template, webhook).await {
                 Ok(body) => {
-                    let request = self.client.post(receiver.url.clone()).body(body?.to_string());
+                    let body = body?.to_string();
+                    let Some(request) = self.request(receiver) else { return Some(Answer::Failed) };
+                    let request = request.body(body);
                     let request = request.header(CONTENT_TYPE, "application/json");
                     Some(answer_to(request, &webhook.payload.event, receiver.index).await)
                 }
@@ -214,7 +222,15 @@ impl Endpoints {
             }
         };
         let Some(token) = self.sign(&body, now) else { return Answer::Failed };
-        post(self.client.post(receiver.url.clone()).body(body), token, event, receiver.index).await
+        let Some(request) = self.request(receiver) else { return Answer::Failed };
+        post(request.body(body), token, event, receiver.index).await
+    }
+
+    fn request(&self, receiver: &Receiver) -> Option<RequestBuilder> {
+        let client = self.client.get().inspect_err(|error| {
+            tracing::error!(%error, "the HTTP client for webhooks could not be created");
+        });
+        Some(client.ok()?.post(receiver.url.clone()))
     }
 
     fn sign(&self, body: &[u8], now: LogTime) -> Option<String> {
