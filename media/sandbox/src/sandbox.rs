@@ -7,12 +7,11 @@ use std::{
         Arc, OnceLock,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
-    time::Duration,
 };
 
 use media_engines::Engines;
 use media_model::{Fault, FaultKind};
-use tokio::sync::watch;
+use tokio::{sync::watch, time::Interval};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -56,12 +55,14 @@ struct Inner {
 }
 
 impl Sandbox {
-    /// Starts to watch the node's forwarding.
+    /// Starts to watch the node's forwarding. `seconds` must tick once a second. It is an argument
+    /// so that the node can wake once for this and its other ticks.
     ///
     /// # Errors
     /// What an earlier process left in the folder cannot be deleted.
     pub fn start(
         mut settings: Settings,
+        seconds: Interval,
         forwarded: impl Fn() -> ForwardedPackets + Send + 'static,
     ) -> io::Result<Self> {
         settings.folder = std::path::absolute(&settings.folder)?;
@@ -72,7 +73,7 @@ impl Sandbox {
         let (sender, admission) = watch::channel(Admission::Open);
         let has_calls = Arc::new(AtomicBool::new(false));
         if settings.calls_first {
-            tokio::spawn(govern(sender, Arc::clone(&has_calls), forwarded));
+            tokio::spawn(govern(sender, Arc::clone(&has_calls), seconds, forwarded));
         }
         let (has_landlock, workspaces) = (OnceLock::new(), AtomicU64::new(0));
         Ok(Self(Arc::new(Inner { settings, has_landlock, admission, has_calls, workspaces })))
@@ -194,10 +195,12 @@ impl Sandbox {
 async fn govern(
     admission: watch::Sender<Admission>,
     has_calls: Arc<AtomicBool>,
+    mut seconds: Interval,
     forwarded: impl Fn() -> ForwardedPackets,
 ) {
     let mut pressure = Pressure::default();
     while !admission.is_closed() {
+        seconds.tick().await;
         let next = pressure.observe(forwarded());
         has_calls.store(pressure.has_calls(), Ordering::Relaxed);
         if *admission.borrow() != next {
@@ -206,6 +209,5 @@ async fn govern(
             metrics::gauge!("stoa_media_workers_suspended").set(u8::from(is_suspended));
             admission.send_replace(next);
         }
-        tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }

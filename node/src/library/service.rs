@@ -1,6 +1,9 @@
 //! The services of the media library, wired together.
 
-use std::sync::{Arc, Weak};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use anyhow::Context as _;
 use axum::{
@@ -103,7 +106,8 @@ impl MediaService {
             face_model: settings.face_model(),
             engines: settings.engines(),
         };
-        Sandbox::start(workers, move || latency::forwarded(&shards))
+        let seconds = context.log.ticks(Duration::from_secs(1));
+        Sandbox::start(workers, seconds, move || latency::forwarded(&shards))
             .and_then(|sandbox| Self::wire(settings, context, &store, &live, &sandbox, audience))
             .context("starting the media library")
     }

@@ -34,7 +34,8 @@ impl SelfTest {
             face_model: config.library_settings().face_model(),
             engines: config.engines(),
         };
-        let sandbox = Sandbox::start(settings, ForwardedPackets::default);
+        let seconds = tokio::time::interval(Duration::from_secs(1));
+        let sandbox = Sandbox::start(settings, seconds, ForwardedPackets::default);
         Ok(Self { sandbox: sandbox.context("preparing the test of the engines")? })
     }
 

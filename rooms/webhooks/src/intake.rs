@@ -126,7 +126,7 @@ impl Intake {
 
     async fn serve(&mut self) {
         let log = self.worker.log.clone();
-        let mut checks = tokio::time::interval(CHECK_EVERY);
+        let mut checks = log.ticks(CHECK_EVERY);
         loop {
             tokio::select! {
                 biased;

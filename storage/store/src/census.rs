@@ -15,10 +15,7 @@ use std::{
 use platform_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
 use state_machine::objects::{self, Collection, Object};
-use tokio::{
-    sync::Mutex,
-    time::{Instant, sleep},
-};
+use tokio::{sync::Mutex, time::Instant};
 
 use crate::{
     CollectionStatus, PAGE_ROWS, Store, Volume,
@@ -196,13 +193,14 @@ pub(crate) fn view_among(volume: &Volume, answering: &BTreeSet<NodeId>) -> Clust
 
 /// Keeps the gauges up to date. Never ends.
 pub(crate) async fn publish(store: Store) {
+    let mut ticks = store.0.node.log.ticks(PUBLISH_EVERY);
     loop {
+        ticks.tick().await;
         if let Ok(census) = store.0.census.recent(&store.0.node.log).await {
             for volume in store.volumes() {
                 set_gauges(&census.status(volume, &volume.view()));
             }
         }
-        sleep(PUBLISH_EVERY).await;
     }
 }
 

@@ -9,7 +9,7 @@ use state_machine::{
     library as rows,
     library::{Command, PlayReport, Plays},
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::tally::Tally;
 
@@ -42,8 +42,9 @@ impl Reporter {
 
     /// Reports for ever. What fails is part of the next attempt.
     pub(crate) async fn keep_reporting(&self) {
+        let mut ticks = self.log.ticks(REPORT_EVERY);
         loop {
-            sleep(REPORT_EVERY).await;
+            ticks.tick().await;
             let _ = self.report().await;
         }
     }
