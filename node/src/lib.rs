@@ -120,6 +120,8 @@ pub fn run_program() -> ExitCode {
     if library::launcher::is_requested() {
         return library::launcher::launch(media_vision::WORKERS);
     }
+    // Before the heap grows: a huge page that it has touched stays resident as a whole.
+    use_small_pages();
     match run(Cli::parse().command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -153,7 +155,6 @@ fn run(command: Command) -> anyhow::Result<()> {
             telemetry::start(&config.log)?;
             let config = Config { public_ip: public_address::discover(&config)?, ..config };
             close_folders(&config);
-            use_small_pages();
             raise_file_limit();
             runtime()?.block_on(wiring::serve(config))
         }
@@ -198,7 +199,6 @@ fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
     telemetry::start(&config.log)?;
     let config = Config { public_ip: public_address::discover(&config)?, ..config };
     preflight::check_network(&config)?;
-    use_small_pages();
     raise_file_limit();
     runtime()?.block_on(edge::serve(config))
 }
@@ -218,9 +218,8 @@ fn close_folders(config: &Config) {
 /// spent a tenth of a loaded chat node's time on clearing huge pages, of which little was then
 /// used.
 fn use_small_pages() {
-    if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
-        tracing::debug!(%error, "could not disable transparent huge pages");
-    }
+    // Logging has not started, and the program works with huge pages too.
+    let _refused = rustix::thread::disable_transparent_huge_pages(true);
 }
 
 /// Every connection takes a file, and a log that cannot open one stops the node. Most systems allow
