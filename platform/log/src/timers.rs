@@ -41,6 +41,22 @@ impl LogClient {
     pub fn is_alone(&self) -> bool {
         self.is_leader() && self.reachable().len() <= 1 && self.members().len() <= 1
     }
+
+    /// Ends when a command is applied after this call, or the node is not [alone](Self::is_alone).
+    /// A loop calls it before it looks for work, and awaits it if it has found none.
+    pub fn until_active(&self) -> impl Future<Output = ()> + Send {
+        let dispatched = self.0.dispatcher.dispatched.notified();
+        async move {
+            let mut dispatched = pin!(dispatched);
+            let mut idle_ticks = self.idle_ticks();
+            while self.is_alone() {
+                tokio::select! {
+                    () = dispatched.as_mut() => return,
+                    _ = idle_ticks.tick() => {}
+                }
+            }
+        }
+    }
 }
 
 fn idle_ticks_from(started_at: Instant) -> Interval {
@@ -160,6 +176,18 @@ mod tests {
             pass(lasts + TICK * 2).await;
             assert!(has_expired(&log), "{lasts:?}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_command_ends_the_wait_for_activity_also_before_it_is_awaited() {
+        let (_, log) = start();
+        let long = IDLE_TICK * 10;
+        pass(long).await;
+        assert!(tokio::time::timeout(long, log.until_active()).await.is_err());
+
+        let active = log.until_active();
+        put_job(&log, long * 10).await;
+        assert!(tokio::time::timeout(long, active).await.is_ok());
     }
 
     #[tokio::test(start_paused = true)]

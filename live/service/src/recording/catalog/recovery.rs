@@ -45,17 +45,26 @@ pub(super) async fn run(catalog: &ClusterCatalog, recordings: &Recordings) {
     let seen_at = BTreeMap::new();
     let mut recovery = Recovery { catalog, recordings, watching_since, seen_at, hold: None };
     loop {
-        if !catalog.log.has_leader() {
+        // A part is opened by a command, and a mirror is sent by another node.
+        let active = catalog.log.until_active();
+        if catalog.log.has_leader() {
+            match recovery.check().await {
+                Ok(0) => active.await,
+                Ok(_) => {}
+                Err(error) => {
+                    tracing::warn!(%error, "the recordings of other nodes cannot be checked; will retry");
+                }
+            }
+        } else {
             recovery.watching_since = Instant::now();
-        } else if let Err(error) = recovery.check().await {
-            tracing::warn!(%error, "the recordings of other nodes cannot be checked; will retry");
         }
         sleep(CHECK_EVERY).await;
     }
 }
 
 impl Recovery<'_> {
-    async fn check(&mut self) -> io::Result<()> {
+    /// Returns how many mirrors and open parts there were.
+    async fn check(&mut self) -> io::Result<usize> {
         let log = &self.catalog.log;
         let present = &log.reachable() & &log.members();
         self.seen_at.extend(present.iter().map(|node| (*node, Instant::now())));
@@ -76,7 +85,7 @@ impl Recovery<'_> {
             let checked = self.check_part(part).await;
             result = result.and(checked);
         }
-        result
+        result.map(|()| mirrors.len() + open.len())
     }
 
     /// Deletes a mirror that is not needed any more, or finishes it.
