@@ -15,7 +15,10 @@ use std::{
 use futures_util::{StreamExt as _, stream};
 use live_core::record::is_name;
 use proto::time::LogTime;
-use tokio::{sync::watch, time::sleep};
+use tokio::{
+    sync::watch,
+    time::{sleep, timeout},
+};
 
 use super::{
     Catalog, Event, Guard, Label, Progress, QueuedFile, RecordedFile, RecordingSource, Recordings,
@@ -31,6 +34,8 @@ const SWEPT_MAX: usize = 4;
 const FAILURES_MAX: usize = 8;
 /// The pause between sweeps.
 const SWEEP_EVERY: Duration = Duration::from_secs(2);
+/// The pause while the folder is empty. What is copied in meanwhile has to wait as long anyway.
+const SWEEP_EMPTY_EVERY: Duration = Duration::from_secs(UNCHANGED_FOR_S);
 /// The pause while the catalog is full, and the folder may hold any number of files.
 const SWEEP_FULL_EVERY: Duration = Duration::from_secs(60);
 /// A file without a label may still be being copied in, until it has not changed for so long.
@@ -261,24 +266,35 @@ pub(super) async fn run(shared: Weak<RecordingsInner>) {
         let Some(shared) = shared.upgrade().filter(|shared| !shared.closing.is_cancelled()) else {
             return;
         };
+        let mut storing = shared.storing.subscribe();
         let pause = sweep(&shared, &mut hold).await.unwrap_or_else(|error| {
             tracing::warn!(%error, "the folder of recordings cannot be read");
-            SWEEP_FULL_EVERY
+            Some(SWEEP_FULL_EVERY)
         });
         drop(shared);
-        sleep(pause).await;
+
+        // A new file ends the long pause, because its first attempt may fail.
+        if pause.is_some() || timeout(SWEEP_EMPTY_EVERY, storing.changed()).await.is_ok() {
+            sleep(pause.unwrap_or(SWEEP_EVERY)).await;
+        }
     }
 }
 
-/// Stores what is in the folder, and returns the pause until the next sweep. `hold` lasts until a
-/// sweep finds nothing.
-async fn sweep(shared: &Arc<RecordingsInner>, hold: &mut Option<Guard>) -> io::Result<Duration> {
-    let Some(catalog) = shared.config.catalog.clone() else { return Ok(SWEEP_EVERY) };
+/// Stores what is in the folder, and returns the pause until the next sweep, or `None` if the
+/// folder was empty. `hold` lasts until a sweep finds nothing.
+async fn sweep(
+    shared: &Arc<RecordingsInner>,
+    hold: &mut Option<Guard>,
+) -> io::Result<Option<Duration>> {
+    let Some(catalog) = shared.config.catalog.clone() else { return Ok(None) };
     // Below the catalog's level the files stay here, and must not be removed with this node.
     let (names, has_sole_copies) = shared.blocking(RecordingsInner::queued_and_unsaved).await?;
     *hold = has_sole_copies.then(|| catalog.hold_removal());
     if !catalog.is_active() {
-        return Ok(SWEEP_EVERY);
+        return Ok(Some(SWEEP_EVERY));
+    }
+    if names.is_empty() {
+        return Ok(None);
     }
 
     let inner = Arc::clone(shared);
@@ -303,7 +319,7 @@ async fn sweep(shared: &Arc<RecordingsInner>, hold: &mut Option<Guard>) -> io::R
             }
         }
     }
-    Ok(pause)
+    Ok(Some(pause))
 }
 
 /// What is not there is removed.
