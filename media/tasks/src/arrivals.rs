@@ -43,12 +43,17 @@ pub(crate) async fn follow(tasks: Tasks) {
     let (log, library) = (&tasks.context.log, &tasks.parts.library);
     let mut changes = log.subscribe::<Library>();
     let mut sweeps = log.ticks(SWEEP_EVERY);
+    // The last sweep found no asset, and the library has not changed since.
+    let mut is_settled = false;
     loop {
         let update = tokio::select! {
-            update = changes.next() => update,
+            update = changes.next() => {
+                is_settled = false;
+                update
+            }
             _ = sweeps.tick() => Update::Gap,
         };
-        if !log.is_leader() || log.level() < Level::LIBRARY {
+        if is_settled || !log.is_leader() || log.level() < Level::LIBRARY {
             continue;
         }
         let mut records = Vec::new();
@@ -59,7 +64,9 @@ pub(crate) async fn follow(tasks: Tasks) {
                 }
             }
         } else {
-            records = library.preparing(SWEPT_MAX).await.unwrap_or_default();
+            let preparing = library.preparing(SWEPT_MAX).await;
+            is_settled = preparing.as_ref().is_ok_and(Vec::is_empty);
+            records = preparing.unwrap_or_default();
         }
         // What fails here is found by a later sweep.
         join_all(records.iter().map(|record| tasks.prepare(record))).await;
