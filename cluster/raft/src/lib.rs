@@ -22,8 +22,9 @@
 //!
 //! Codemap: `log` write-ahead log and its writer thread; `store` memtables over sled; `raft`
 //! openraft adapter, apply thread, snapshots; `proposer` and `pending_proposals` forwarding of
-//! commands to the leader; `server` requests of other nodes; `read_index` what reads wait for;
-//! `level`, `hello` and `upgrade` the feature level and its raise; `membership` membership changes;
+//! commands to the leader, `pacing` when, and `group_commit` their way into its log;
+//! `server` requests of other nodes; `read_index` what reads wait for; `level`, `hello` and
+//! `upgrade` the feature level and its raise; `membership` membership changes;
 //! `addresses` and `location` the members' addresses; `skip` commands that panic; `watches` and
 //! `status` cluster status, and `report` its logging; `owner` ownership of the data folder;
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken;
@@ -36,6 +37,7 @@ mod config;
 mod distance;
 mod error;
 mod file;
+mod group_commit;
 mod handle;
 mod hello;
 mod level;
@@ -46,6 +48,7 @@ mod maintenance;
 mod member;
 mod membership;
 mod owner;
+mod pacing;
 mod pending_proposals;
 mod proposer;
 mod raft;

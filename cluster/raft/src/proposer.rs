@@ -13,22 +13,15 @@ use tokio::{
 use crate::{
     Event, ProposeError, clock,
     member::node_id,
+    pacing::{BATCH_COMMANDS_MAX, BatchPacing},
     pending_proposals::{Leadership, PendingProposals, Proposal},
     raft::CommandBatch,
 };
 
-/// Commands in a batch, and their bytes.
-const BATCH_COMMANDS_MAX: usize = 256;
+/// Bytes of the commands in a batch.
 const BATCH_BYTES_MAX: usize = 256 << 10;
 /// Batches with the leader. More would make batches smaller, not commits quicker.
 const BATCHES_SENT_MAX: usize = 16;
-/// A batch costs every node a sync, messages and wake-ups, however small it is. So after one of
-/// several commands the next is made when this time for each of them has passed since its outcome..
-const PAUSE_EACH: Duration = Duration::from_micros(400);
-/// ..but never later than this;
-const PAUSE_MAX: Duration = Duration::from_millis(6);
-/// and while a batch has no outcome, the next one is not made before this time.
-const APART: Duration = Duration::from_millis(8);
 /// How often waiting proposals are looked at.
 const TICK: Duration = Duration::from_millis(50);
 /// The same while there are none and the leader is reached. Whatever ends that wakes the task.
@@ -82,38 +75,6 @@ struct State {
     route_after: Instant,
     notices: mpsc::Sender<RouteEvent>,
     pace: BatchPacing,
-}
-
-/// Pacing of batches. A caller that proposes one command at a time never waits.
-struct BatchPacing {
-    /// When the last batch was made, and how many commands it had.
-    made_at: Instant,
-    commands: usize,
-    /// When it was noticed that every batch had its outcome.
-    settled_at: Option<Instant>,
-}
-
-impl BatchPacing {
-    const fn new(now: Instant) -> Self {
-        Self { made_at: now, commands: 0, settled_at: Some(now) }
-    }
-
-    fn made(&mut self, now: Instant, commands: usize) {
-        *self = Self { made_at: now, commands, settled_at: None };
-    }
-
-    /// From when on a batch may be made.
-    fn due(&mut self, now: Instant, is_settled: bool) -> Instant {
-        if self.commands >= BATCH_COMMANDS_MAX {
-            return self.made_at;
-        }
-        if !is_settled {
-            return self.made_at + APART;
-        }
-        let several = u32::try_from(self.commands.saturating_sub(1)).unwrap_or(u32::MAX);
-        let pause = PAUSE_EACH.saturating_mul(several).min(PAUSE_MAX);
-        *self.settled_at.get_or_insert(now) + pause
-    }
 }
 
 impl<O: Send + 'static> Proposer<O> {

@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
@@ -21,7 +21,6 @@ use openraft::{
     errors::ClientWriteError,
     impls::ProgressResponder,
     raft::{AppendEntriesRequest, ClientWriteResult},
-    vote::leader_id_adv::LeaderId,
 };
 use tokio::{
     io::AsyncWriteExt,
@@ -31,13 +30,14 @@ use tokio::{
 use crate::{
     addresses::AddressBook,
     clock,
+    group_commit::Submission,
     log_time::ClusterClock,
     membership::{self, MembershipManager},
     pending_proposals::Leadership,
     raft::{
         Raft,
         snapshot::{Header, SnapshotFile, Snapshots},
-        types::{CommandBatch, RaftVote, Types},
+        types::{RaftVote, Types},
     },
     read_index::{Freshness, read_index},
     store::row_file::FrameReader,
@@ -50,6 +50,7 @@ const READ_AHEAD: usize = 64;
 /// Answers other nodes.
 pub(crate) struct Server {
     pub(crate) raft: Raft,
+    pub(crate) submissions: mpsc::Sender<Submission>,
     pub(crate) snapshots: Snapshots,
     pub(crate) upgrader: Arc<Upgrader>,
     pub(crate) administrator: MembershipManager,
@@ -175,30 +176,29 @@ impl Server {
         let Some(leadership) = receiver.receive_value::<Leadership>().await? else {
             return Ok(());
         };
-        let leader = LeaderId { term: leadership.term, node_id: leadership.node };
         let mut frames = read_ahead(receiver);
         let mut answers = FuturesOrdered::new();
-        let mut refusing = false;
+        let is_refusing = Arc::new(AtomicBool::new(false));
         let mut reading = true;
         while reading || !answers.is_empty() {
             tokio::select! {
                 frame = frames.recv(), if reading => {
                     let Some(batch) = frame else { reading = false; continue };
                     let number = batch_number(&batch);
-                    if refusing {
+                    if is_refusing.load(Ordering::Acquire) {
                         sender.send_value(&number).await?;
                         continue;
                     }
                     let (responder, answer) = ProgressResponder::complete_only();
-                    let commands = CommandBatch { at: self.clock.log_time(), batch };
-                    let written = self.raft.write(commands).with_leader(leader);
-                    let written = written.responder(responder).await;
-                    written.map_err(|error| std::io::Error::other(error.to_string()))?;
+                    let is_refusing = Arc::clone(&is_refusing);
+                    let submission = Submission { leadership, batch, is_refusing, responder };
+                    let submitted = self.submissions.send(submission).await;
+                    submitted.map_err(|_| std::io::Error::other("consensus has stopped"))?;
                     answers.push_back(async move { (number, taken(answer).await) });
                 }
                 Some((number, taken)) = answers.next() => {
                     if !taken {
-                        refusing = true;
+                        is_refusing.store(true, Ordering::Release);
                         sender.send_value(&number).await?;
                     }
                 }
@@ -243,7 +243,7 @@ async fn taken(answer: oneshot::Receiver<ClientWriteResult<Types>>) -> bool {
     }
 }
 
-/// The number in a batch's origin, see [`CommandBatch::encode`].
+/// The number in a batch's origin, see [`crate::raft::CommandBatch::encode`].
 fn batch_number(batch: &Bytes) -> u64 {
     let number = batch.get(10..18).and_then(|number| number.first_chunk());
     number.map_or(u64::MAX, |number| u64::from_le_bytes(*number))

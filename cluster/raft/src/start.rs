@@ -26,6 +26,7 @@ use crate::{
     config::{Config, LinkConfig, Start},
     distance::Distances,
     error::{StartError, error_chain},
+    group_commit::GroupCommit,
     handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
     level::{self, LevelRow, LocalLevel},
     log::Log,
@@ -334,8 +335,11 @@ fn spawn_server(
     tasks.spawn(administrator.clone().finish_changes());
     tasks.spawn(administrator.clone().yield_if_unknown());
     tasks.spawn(Arc::clone(&clock).run_sync(other_members(config.node, raft.clone()), mesh.rpc()));
+    let (group_commit, submissions) = GroupCommit::new(raft.clone(), Arc::clone(&clock));
+    tasks.spawn(group_commit.run());
     let server = Arc::new(Server {
         raft: raft.clone(),
+        submissions,
         snapshots: snapshots.clone(),
         upgrader,
         administrator,

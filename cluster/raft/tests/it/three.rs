@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use cluster_raft::{Config, ProposeError, Start};
+use futures_util::future::join_all;
 use proto::id::NodeId;
+use tokio::task::coop::unconstrained;
 
 use crate::harness::{Site, agree, check, run, write};
 
@@ -28,6 +30,31 @@ async fn every_node_takes_commands_and_all_have_them_once_in_one_order() {
     for node in nodes {
         node.stop().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_batches_of_all_nodes_are_applied_once_and_in_the_order_of_their_node() {
+    const BURSTS: usize = 5;
+    const BURST_COMMANDS: usize = 300;
+
+    let site = Site::new();
+    let nodes = site.cluster(3).await;
+    let writers = nodes.iter().map(|node| async move {
+        let mut acknowledged: Vec<(String, u64)> = Vec::new();
+        for burst in 0..BURSTS {
+            let command = |number: usize| format!("n{}-{burst}-{number}", node.handle.node().0);
+            let commands: Vec<_> = (0..BURST_COMMANDS).map(command).collect();
+            // Without tokio's budget, each proposes when it is first polled, and so in order.
+            let appends = join_all(commands.iter().map(|command| node.append(command.clone())));
+            let places = unconstrained(appends).await.into_iter().map(Result::unwrap);
+            acknowledged.extend(commands.iter().cloned().zip(places));
+        }
+        assert!(acknowledged.is_sorted_by_key(|(_, place)| *place));
+        acknowledged
+    });
+
+    let all = join_all(writers).await.concat();
+    check(&agree(&nodes.iter().collect::<Vec<_>>()).await, &all);
 }
 
 #[tokio::test(flavor = "multi_thread")]
