@@ -9,6 +9,7 @@ mod config;
 mod dial;
 mod failures;
 pub mod join;
+mod socket;
 
 use std::{
     collections::BTreeMap,
@@ -143,7 +144,7 @@ impl QuicTransport {
         let levels = self.links.levels.borrow();
         let Configs { server, client, prober } = configs(identity, &levels)?;
         let bind = |source| QuicError::Bind { address, source };
-        let endpoint = Endpoint::server(server, address).map_err(bind)?;
+        let endpoint = socket::endpoint(server, address).map_err(bind)?;
         tokio::spawn(Arc::clone(&self.links).accept(endpoint.clone()));
         let identity = identity.clone();
         *self.links.bound.lock() = Some(Bound { endpoint, client, prober, identity });
