@@ -87,13 +87,9 @@ impl Block {
     /// Notes the row that begins at `at`, and returns where the next one does.
     fn decode_row(&mut self, at: usize, end: usize) -> Option<usize> {
         let mut rest = self.bytes.get(at..end)?;
-        let shared = take_number(&mut rest)?;
-        let suffix_bytes = take_number(&mut rest)?;
-        let value_bytes = take_number(&mut rest)?.checked_sub(1);
-        let (suffix, rest) = rest.split_at_checked(suffix_bytes)?;
+        let EncodedRow { shared, suffix, value } = EncodedRow::take(&mut rest)?;
+        let next = end - rest.len();
 
-        let value_start = end - rest.len();
-        let next = value_start + rest.get(..value_bytes.unwrap_or(0))?.len();
         let before = self.rows.last().map_or(0..0, |row| row.key.clone());
         if shared > before.len() {
             return None;
@@ -102,7 +98,7 @@ impl Block {
         let key_start = self.keys.len();
         self.keys.extend_from_within(before.start..before.start + shared);
         self.keys.extend_from_slice(suffix);
-        let value = value_bytes.map(|_| value_start..next);
+        let value = value.map(|value| next - value.len()..next);
         self.rows.push(RowPlace { key: key_start..self.keys.len(), value });
         Some(next)
     }
@@ -122,6 +118,57 @@ impl Block {
     pub(super) const fn len(&self) -> usize {
         self.rows.len()
     }
+}
+
+/// A row as a block has it.
+struct EncodedRow<'a> {
+    /// How many bytes its key shares with the key before.
+    shared: usize,
+    suffix: &'a [u8],
+    value: Option<&'a [u8]>,
+}
+
+impl<'a> EncodedRow<'a> {
+    fn take(rest: &mut &'a [u8]) -> Option<Self> {
+        let shared = take_number(rest)?;
+        let suffix_bytes = take_number(rest)?;
+        let value_bytes = take_number(rest)?.checked_sub(1);
+
+        let suffix = rest.split_off(..suffix_bytes)?;
+        let value = rest.split_off(..value_bytes.unwrap_or(0))?;
+        Some(Self { shared, suffix, value: value_bytes.map(|_| value) })
+    }
+}
+
+/// The row that [`find`] has found.
+pub(super) struct Found<'a> {
+    /// It has the very key, and not a later one.
+    pub(super) is_exact: bool,
+    /// `None` for a removal.
+    pub(super) value: Option<&'a [u8]>,
+}
+
+/// The first row at or above `key` in the bytes of a block. For one lookup this is cheaper than
+/// [`Block::decode`], because it puts no key together and stops at the row.
+pub(super) fn find<'a>(block: &'a [u8], key: &[u8]) -> Result<Option<Found<'a>>, StoreError> {
+    let mut rest = checked(block)?;
+    // How many bytes the row before, which is below `key`, shares with it.
+    let mut matched = 0;
+
+    while !rest.is_empty() {
+        let row = EncodedRow::take(&mut rest).ok_or(StoreError::Segment("a row is truncated"))?;
+        // It has the same byte that puts the row before below `key`.
+        if row.shared > matched {
+            continue;
+        }
+
+        let wanted = key.split_at(row.shared).1;
+        if row.suffix >= wanted {
+            return Ok(Some(Found { is_exact: row.suffix == wanted, value: row.value }));
+        }
+        matched = row.shared + row.suffix.iter().zip(wanted).take_while(|(a, b)| a == b).count();
+    }
+    Ok(None)
 }
 
 pub(super) fn add_checksum(bytes: &mut Vec<u8>) {
@@ -160,4 +207,32 @@ fn take_number(rest: &mut &[u8]) -> Option<usize> {
         }
     }
     None
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::{Block, BlockBuilder, find};
+
+    proptest! {
+        /// So few letters make keys that share much, and that are the beginning of others.
+        #[test]
+        fn a_lookup_finds_the_row_that_the_decoded_block_has(
+            rows in prop::collection::btree_map("[ab]{1,6}", prop::option::of("[xy]{0,3}"), 0..40),
+            key in "[abc]{0,7}",
+        ) {
+            let mut builder = BlockBuilder::default();
+            for (key, value) in &rows {
+                builder.push((key.as_bytes(), value.as_deref().map(str::as_bytes)));
+            }
+            let bytes = builder.finish();
+            let block = Block::decode(bytes.clone()).unwrap();
+
+            let expected = block.seek(key.as_bytes()).and_then(|row| block.row(row));
+            let expected = expected.map(|(found, value)| (found == key.as_bytes(), value));
+            let found = find(&bytes, key.as_bytes()).unwrap();
+            prop_assert_eq!(found.map(|row| (row.is_exact, row.value)), expected);
+        }
+    }
 }

@@ -14,7 +14,7 @@ use std::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{
-    block::{Block, CHECKSUM_BYTES, add_checksum, checked},
+    block::{Block, CHECKSUM_BYTES, add_checksum, checked, find},
     filter::{LINE_BYTES, StableHash},
 };
 use crate::store::StoreError;
@@ -95,12 +95,12 @@ impl Segment {
         hash: StableHash,
     ) -> Result<Option<Option<Vec<u8>>>, StoreError> {
         let Some(partition) = self.candidate(key, hash)? else { return Ok(None) };
-        let index = self.read_block(partition.index)?;
-        let Some(block) = index.seek(key) else { return Ok(None) };
+        let index = read(&self.file, partition.index)?;
+        let Some(block) = find(&index, key)? else { return Ok(None) };
 
-        let data = self.read_data(&index, block)?;
-        let row = data.seek(key).and_then(|row| data.row(row));
-        Ok(row.filter(|(found, _)| *found == key).map(|(_, value)| value.map(<[u8]>::to_vec)))
+        let data = read(&self.file, decode_place(block.value)?)?;
+        let row = find(&data, key)?.filter(|row| row.is_exact);
+        Ok(row.map(|row| row.value.map(<[u8]>::to_vec)))
     }
 
     /// Whether the filter lets a key pass.
@@ -153,6 +153,11 @@ fn read(file: &File, extent: Extent) -> Result<Vec<u8>, StoreError> {
 }
 
 fn index_value<T: DeserializeOwned>(index: &Block, number: usize) -> Result<T, StoreError> {
-    let value = index.row(number).and_then(|(_, value)| postcard::from_bytes(value?).ok());
-    value.ok_or(StoreError::Segment("an index is unreadable"))
+    decode_place(index.row(number).and_then(|(_, value)| value))
+}
+
+/// Decodes a value of an index.
+fn decode_place<T: DeserializeOwned>(value: Option<&[u8]>) -> Result<T, StoreError> {
+    let place = value.and_then(|value| postcard::from_bytes(value).ok());
+    place.ok_or(StoreError::Segment("an index is unreadable"))
 }

@@ -19,7 +19,7 @@ use crate::{
     store::{StoreError, rows::Change},
 };
 
-/// A data block is closed at this size. Reading one row decodes its whole block.
+/// A data block is closed at this size. Reading one row checks its whole block.
 const BLOCK_BYTES: usize = 4096;
 /// Data blocks in a partition. More make each lookup read a larger index, fewer take more memory.
 const PARTITION_BLOCKS: usize = 64;
