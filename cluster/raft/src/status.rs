@@ -14,6 +14,7 @@ use crate::{
     member::{Nodes, node_id},
     membership,
     pending_proposals::WriteLatency,
+    store::SegmentStats,
 };
 
 /// The status of this node and its cluster.
@@ -47,6 +48,8 @@ pub struct Status {
     pub purged: Option<u64>,
     /// Bytes of the log and of the store, on disk.
     pub disk_bytes: (u64, u64),
+    /// The segments of the store.
+    pub segments: SegmentStats,
     /// What the log has written.
     pub log: WalStats,
     /// How long commands of this node took.
@@ -142,6 +145,7 @@ impl ClusterHandle {
             snapshot: metrics.snapshot.map(|id| id.index),
             purged: metrics.purged.map(|id| id.index),
             disk_bytes: (shared.log.disk_bytes(), shared.store.disk_bytes()),
+            segments: shared.store.segment_stats(),
             log: shared.log.stats(),
             writes: shared.pending.times.read(),
             messages_dropped: shared.mesh.messages_dropped(),

@@ -245,6 +245,8 @@ fn collect_raft(scrape: &mut Exposition, status: &Status) {
         ("stoa_wal_entries_total", status.log.entries),
         ("stoa_wal_fsyncs_total", status.log.syncs),
         ("stoa_wal_written_bytes_total", status.log.bytes),
+        ("stoa_row_segments", status.segments.count),
+        ("stoa_row_segments_bytes", status.segments.bytes),
     ] {
         scrape.count(name, &[], value);
     }

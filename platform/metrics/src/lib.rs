@@ -101,6 +101,8 @@ metrics! {
         Counter stoa_wal_entries_total() "Entries written to the write-ahead log."
         Counter stoa_wal_fsyncs_total() "Syncs of the write-ahead log."
         Counter stoa_wal_written_bytes_total() "Bytes written to the write-ahead log."
+        Gauge stoa_row_segments() "Files that hold the rows of messages."
+        Gauge stoa_row_segments_bytes() "Size of the files that hold the rows of messages."
     }
     "Rooms" {
         Gauge stoa_rooms() "Open rooms."

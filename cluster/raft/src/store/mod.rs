@@ -39,6 +39,7 @@ use std::{
 use parking_lot::{Condvar, Mutex, RwLock};
 use proto::store::{Batch, View, space};
 
+pub use self::segments::SegmentStats;
 use self::{
     cache::Cache,
     flush_schedule::FlushState,
@@ -318,6 +319,12 @@ impl Store {
     pub fn disk_bytes(&self) -> u64 {
         let tables = self.inner.tables.read();
         tables.rows.disk_bytes()
+    }
+
+    /// The number and size of the segments, which are a part of [`Self::disk_bytes`].
+    #[must_use]
+    pub fn segment_stats(&self) -> SegmentStats {
+        self.inner.tables.read().rows.segment_stats()
     }
 
     /// Closes the files, although clones of the store may live on: they read nothing any more.

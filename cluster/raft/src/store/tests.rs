@@ -222,6 +222,21 @@ fn a_damaged_segment_stops_the_store_read_or_not_and_is_put_aside_at_the_next_st
 }
 
 #[test]
+fn the_segments_are_counted_with_the_size_of_their_files() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open(dir.path());
+    for number in [5, 6] {
+        store.commit(batch(&[(number, Some(1))])).unwrap();
+        store.flush().unwrap();
+    }
+
+    let files = fs::read_dir(generation_path(dir.path(), 0).join("segments")).unwrap();
+    let bytes: u64 = files.map(|file| file.unwrap().metadata().unwrap().len()).sum();
+    let stats = store.segment_stats();
+    assert_eq!((stats.count, stats.bytes), (2, bytes));
+}
+
+#[test]
 fn the_format_names_the_tables_in_segments_and_an_export_has_the_released_one() {
     assert_eq!((FORMAT, &proto::store::MESSAGE_TABLES), (&[3][..], b"sxhmLleP"));
 

@@ -16,7 +16,7 @@ use crate::store::{
     KEY_END, StoreError,
     bloom::BloomFilter,
     cache::Key,
-    segments::{Segments, is_in_segments, split_range},
+    segments::{SegmentStats, Segments, is_in_segments, split_range},
 };
 
 /// The folder of the segments, inside that of sled.
@@ -122,7 +122,11 @@ impl Rows for DiskRows {
     }
 
     fn disk_bytes(&self) -> u64 {
-        self.sled.disk_bytes().saturating_add(self.segments.disk_bytes())
+        self.sled.disk_bytes().saturating_add(self.segments.stats().bytes)
+    }
+
+    fn segment_stats(&self) -> SegmentStats {
+        self.segments.stats()
     }
 
     fn discard(&self) {

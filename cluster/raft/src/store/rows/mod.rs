@@ -9,7 +9,7 @@ use parking_lot::RwLock;
 use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
 pub(super) use self::{disk::DiskRows, in_sled::SledRows};
-use super::{StoreError, cache::Key};
+use super::{SegmentStats, StoreError, cache::Key};
 
 /// One change to a row.
 pub(super) type Change<'a> = (&'a [u8], Option<&'a [u8]>);
@@ -43,6 +43,7 @@ pub(super) trait Rows: Send + Sync {
     /// Makes everything that was appended or written durable.
     fn sync(&self) -> Result<(), StoreError>;
     fn disk_bytes(&self) -> u64;
+    fn segment_stats(&self) -> SegmentStats;
     /// Has the files removed when these rows are dropped.
     fn discard(&self);
 }
@@ -119,6 +120,10 @@ impl Rows for MemoryRows {
 
     fn disk_bytes(&self) -> u64 {
         0
+    }
+
+    fn segment_stats(&self) -> SegmentStats {
+        SegmentStats::default()
     }
 
     fn discard(&self) {}

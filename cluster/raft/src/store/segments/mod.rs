@@ -55,6 +55,15 @@ pub(super) struct Segments {
     gaps: Mutex<Gaps>,
 }
 
+/// The segments that a store reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SegmentStats {
+    /// How many there are. A scan searches each of them.
+    pub count: u64,
+    /// The size of their files.
+    pub bytes: u64,
+}
+
 /// What the merges use too.
 struct Shared {
     dir: PathBuf,
@@ -204,8 +213,10 @@ impl Segments {
         }
     }
 
-    pub(super) fn disk_bytes(&self) -> u64 {
-        self.shared.segments().iter().map(|segment| segment.bytes).sum()
+    pub(super) fn stats(&self) -> SegmentStats {
+        let segments = self.shared.segments();
+        let bytes = segments.iter().map(|segment| segment.bytes).sum();
+        SegmentStats { count: segments.len() as u64, bytes }
     }
 }
 

@@ -167,7 +167,7 @@ fn removed_rows_leave_the_disk() {
     compared.segments.shared.join_merges();
 
     assert_eq!(names(dir.path()), ["1-2.segment"]);
-    assert!(compared.segments.disk_bytes() < 100);
+    assert!(compared.segments.stats().bytes < 100);
     compared.reopen(dir.path()).check(0, 2_000);
 }
 
