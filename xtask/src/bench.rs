@@ -21,7 +21,8 @@ pub(crate) enum What {
     /// What the same rooms cost a node, LiveKit's server, Debian's Janus and a minimal forwarder,
     /// by real connections from another process.
     Peers,
-    /// Time from join to the first decoded frame in Chromium.
+    /// Time from join to the first decoded frame in Chromium. Takes the number of joins, `single`
+    /// or `dual`, and `--livekit` for LiveKit's server in turns.
     Join,
     /// Chat on one node and three: throughput, latencies, memory, fail-over, catching up, restart.
     Im,
@@ -96,7 +97,7 @@ pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
     match what {
         What::Sfu => sfu(args),
         What::Peers => peers(args),
-        What::Join => by_browser("bench:join", args),
+        What::Join => join(args),
         What::Media => media(args),
         What::Links => links(args),
         What::Im => by_loadgen("bench-im", args),
@@ -125,6 +126,14 @@ fn sfu(args: &[String]) -> Result<()> {
 fn peers(args: &[String]) -> Result<()> {
     let livekit = format!("--livekit={}", needs::livekit_server()?.display());
     by_loadgen("bench-peers", &[&[livekit], args].concat())
+}
+
+fn join(args: &[String]) -> Result<()> {
+    let mut args = args.to_vec();
+    if let Some(word) = args.iter_mut().find(|word| *word == "--livekit") {
+        *word = format!("--livekit-server={}", needs::livekit_server()?.display());
+    }
+    by_browser("bench:join", &args)
 }
 
 fn media(args: &[String]) -> Result<()> {
