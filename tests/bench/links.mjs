@@ -12,7 +12,7 @@ import { detour, relayed } from "../harness/links/shaper.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { measuredTime, until } from "../harness/wait.mjs";
-import { figures, since } from "./links/stats.mjs";
+import { figures, senderFigures, since } from "./links/stats.mjs";
 import { plot } from "./links/plot.mjs";
 
 /** What happens between one browser and the node, in both directions; the other one's link is clean. */
@@ -28,6 +28,7 @@ const WEATHER = {
   "jitter 1000 ms": "--delay 50 --jitter 1000",
   "jitter 1000 ms, loss 20 %": "--delay 50 --jitter 1000 --loss 20",
   "750 kbit/s": "--delay 50 --rate 750",
+  "jitter 1000 ms, 750 kbit/s": "--delay 50 --jitter 1000 --rate 750",
 };
 const USUAL = ["clean", "loss 20 %", "loss 40 %", "loss 60 %", "loss 40 % in bursts", "jitter 1000 ms", "jitter 1000 ms, loss 20 %"];
 /** Time in which estimates and buffers find their place. */
@@ -68,7 +69,7 @@ async function measure(kind) {
       const row = { browser: kind, name, ...(await call(node, browser, name)) };
       kept.set(`${kind} ${name}`, row);
       console.log(`| ${name} | ${cells(row.down).join(" | ")} | ${cells(row.up).join(" / ")} |`);
-      if (options.detail) console.log(JSON.stringify({ down: row.down, up: row.up }));
+      if (options.detail) console.log(JSON.stringify({ down: row.down, up: row.up, sender: row.sender }));
     }
   } finally {
     await browser.close();
@@ -94,10 +95,11 @@ async function call(node, browser, name) {
     for (const relay of relays) await relay.change(WEATHER[name]);
     await measuredTime(SETTLES);
     const before = await Promise.all(both.map(figures));
+    const senderBefore = await senderFigures(far);
     await measuredTime(Number(options.seconds) * 1000);
     const after = await Promise.all(both.map(figures));
     const [down, up] = after.map((now, nth) => since(before[nth], now));
-    return { down, up };
+    return { down, up, sender: [senderBefore, await senderFigures(far)] };
   } finally {
     await Promise.all([...both, ...ends].map((one) => one.close()));
   }

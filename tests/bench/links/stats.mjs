@@ -1,4 +1,4 @@
-// Receiver statistics of a browser (https://www.w3.org/TR/webrtc-stats/).
+// Statistics of a browser (https://www.w3.org/TR/webrtc-stats/).
 
 /** Figures that only grow. */
 const PICTURES = {
@@ -43,6 +43,27 @@ export function figures(participant) {
     PICTURES,
     SOUND,
   );
+}
+
+/** What a participant's congestion control believes now, and what each layer of its camera has sent up to now. */
+export function senderFigures(participant) {
+  return participant.run(async () => {
+    const { sender } = window.room.localParticipant.getTrackPublication("camera").track;
+    const report = [...(await sender.getStats()).values()];
+    const pair = report.find((stat) => stat.type === "candidate-pair" && stat.availableOutgoingBitrate);
+    const remote = report.find((stat) => stat.type === "remote-inbound-rtp");
+
+    const layers = report.filter((stat) => stat.type === "outbound-rtp").map((stat) => ({
+      rid: stat.rid,
+      targetKbps: Math.round((stat.targetBitrate ?? 0) / 1000),
+      limit: stat.qualityLimitationReason,
+      frames: stat.framesSent,
+      keyFrames: stat.keyFramesEncoded,
+      packets: stat.packetsSent,
+      resent: stat.retransmittedPacketsSent,
+    }));
+    return { estimateKbps: Math.round((pair?.availableOutgoingBitrate ?? 0) / 1000), roundTripS: remote?.roundTripTime, layers };
+  });
 }
 
 /** What came between two looks. */
