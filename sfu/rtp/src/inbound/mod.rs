@@ -39,7 +39,7 @@ use crate::{
     red,
     rtcp::{Block, SenderInfo},
     srtp::{self, Opener},
-    twcc::Arrivals,
+    twcc::{Arrivals, StallFilter},
 };
 
 /// SSRCs of one connection at most; the one that was silent longest makes room.
@@ -121,6 +121,7 @@ pub struct Inbound {
     /// The SSRC of the last packet.
     heard: Option<Ssrc>,
     arrivals: Arrivals,
+    stalls: StallFilter,
     /// `None` until something was reported.
     losses: Option<LossBasedControl>,
     link: PathStats,
@@ -196,7 +197,8 @@ impl Inbound {
         let header = Header::read(packet)?;
         let extensions = header.extensions(&ids);
         if let Some(seq) = extensions.transport_seq {
-            self.arrivals.on_packet(now, seq, bytes);
+            let stalled = self.stalls.on_packet(now, extensions.abs_send_time, bytes);
+            self.arrivals.on_stalled_packet(now, stalled, seq, bytes);
         }
         self.heard = Some(ssrc);
         let at = known.unwrap_or_else(|| self.add(now, ssrc, number));

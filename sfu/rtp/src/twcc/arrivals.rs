@@ -82,6 +82,17 @@ impl Arrivals {
     /// Notes a packet of `bytes` that came; what came before or is too old to place changes
     /// nothing.
     pub fn on_packet(&mut self, now: Instant, seq: u16, bytes: usize) {
+        self.on_stalled_packet(now, Duration::ZERO, seq, bytes);
+    }
+
+    /// The same for a packet that is reported as if it had come earlier by `stalled`.
+    pub(crate) fn on_stalled_packet(
+        &mut self,
+        now: Instant,
+        stalled: Duration,
+        seq: u16,
+        bytes: usize,
+    ) {
         if self.times.is_empty() {
             self.times = vec![ABSENT; LEN_MIN];
             self.newest = (1 << 16) + u64::from(seq);
@@ -97,7 +108,7 @@ impl Arrivals {
         }
         let place = self.place(number);
         let Some(time) = self.times.get_mut(place).filter(|time| **time >= MASKED) else { return };
-        *time = now;
+        *time = now - stalled;
         self.fates.arrived += 1;
         self.fates.found += u32::from(number < self.counted);
         self.fates.bytes += u64::try_from(bytes).unwrap_or(0);

@@ -6,12 +6,13 @@
 //! Arrival times are on the receiver's clock: only their differences are meaningful.
 
 mod arrivals;
+mod stalls;
 mod write;
 
 use proto::media::Ssrc;
 
-pub(crate) use self::arrivals::ArrivalCounts;
 pub use self::arrivals::Arrivals;
+pub(crate) use self::{arrivals::ArrivalCounts, stalls::StallFilter};
 use crate::packet::{Malformed, be16, be32, extend16};
 
 /// Numbers behind the newest that reports are made of: more than a sender remembers. It bounds what

@@ -43,6 +43,7 @@ impl ExtensionSerializer for SdpOnlyExtension {
 pub(super) fn map() -> ExtensionMap {
     let mut map = ExtensionMap::empty();
     map.set(1, Extension::AudioLevel);
+    map.set(2, Extension::AbsoluteSendTime);
     map.set(3, Extension::TransportSequenceNumber);
     map.set(4, Extension::RtpMid);
     map.set(5, Extension::AbsoluteCaptureTime);
@@ -61,6 +62,7 @@ pub(super) fn negotiated(map: &ExtensionMap) -> ExtensionIds {
         let Some(extension) = map.lookup(id) else { continue };
         match extension {
             Extension::AudioLevel => ids.audio_level = id,
+            Extension::AbsoluteSendTime => ids.abs_send_time = id,
             Extension::TransportSequenceNumber => ids.transport_seq = id,
             Extension::RtpMid => ids.mid = id,
             Extension::AbsoluteCaptureTime => ids.abs_capture_time = id,

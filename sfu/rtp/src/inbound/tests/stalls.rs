@@ -1,0 +1,45 @@
+//! Tests of the arrival times that a sender is told when its path stalls.
+
+use super::*;
+use crate::twcc::Reader;
+
+/// The reported gap in milliseconds between two packets that were sent 10 ms apart, and came 500 ms
+/// apart. `abs_send_time` is the id of that extension.
+fn reported_gap_ms(abs_send_time: u8) -> i64 {
+    let ids = ExtensionIds { abs_send_time, ..IDS };
+    let mut call = Call::new();
+    call.inbound.set_negotiated(payload_types(NackSupport::Never), ids);
+
+    for seq in [1_u16, 2] {
+        let time = RtpTime(0);
+        let fixed = FixedHeader { payload_type: VIDEO, marker: false, seq, time, ssrc: CAMERA };
+        let extensions = Extensions {
+            transport_seq: Some(seq),
+            abs_send_time: Some(u32::from(seq) * (1 << 18) / 100),
+            ..Extensions::default()
+        };
+
+        let mut packet = Vec::new();
+        let len = write_header(&mut packet, &fixed, &ids, &extensions);
+        packet.extend_from_slice(&[0; 100]);
+        call.sealer.seal_rtp(&mut packet, 0, len, SeqNo(u64::from(seq))).unwrap();
+
+        call.now = call.now + 500 * MS;
+        call.deliver(packet).unwrap();
+    }
+
+    let compound = call.feedback();
+    let mut reports = Vec::new();
+    for packet in rtcp::read(&compound) {
+        if let Packet::Transport(feedback) = packet {
+            Reader::default().read(&feedback, 0x1_0002, &mut reports).unwrap();
+        }
+    }
+    (reports[1].arrived_us.unwrap() - reports[0].arrived_us.unwrap() + 500) / 1_000
+}
+
+#[test]
+fn a_stall_is_left_out_of_the_feedback_to_a_sender_that_tells_its_send_times() {
+    assert_eq!(reported_gap_ms(4), 10);
+    assert_eq!(reported_gap_ms(0), 500);
+}
