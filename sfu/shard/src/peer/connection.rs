@@ -22,7 +22,7 @@ use str0m::{
 use super::{
     config::ConnectionDefaults, connection_quality::PathHistory, data::Channels,
     downlink::Downlink, incoming::Incoming, keys::Keys, negotiation::Negotiation,
-    simulcast_ssrcs::SimulcastSsrcs, uplink::Uplink,
+    simulcast_ssrcs::SimulcastSsrcs, unnominated::DtlsPath, uplink::Uplink,
 };
 use crate::{
     api::{Pc, PeerConfig},
@@ -128,6 +128,7 @@ pub(super) struct LinkState {
     route_heard_at: Instant,
     /// The path that the client chose last.
     nominated: Option<FiveTuple>,
+    pub(super) dtls_path: DtlsPath,
     /// ICE was restarted, and no check was answered since.
     pub(super) is_restarted: bool,
     heard_at: Instant,
@@ -179,6 +180,7 @@ impl Connection {
                 route: None,
                 route_heard_at: now.us,
                 nominated: None,
+                dtls_path: DtlsPath::Unknown,
                 is_restarted: false,
                 heard_at: now.us,
                 fed: now.std,
@@ -288,6 +290,9 @@ impl Connection {
             self.on_media(way, bytes, sink);
             return Ok(());
         }
+        if matches!(bytes.first(), Some(20..=63)) {
+            self.on_dtls_record(way);
+        }
         if stun::nominates(bytes) {
             self.on_nomination(way, bytes, sink.now);
         }
@@ -378,7 +383,10 @@ impl Connection {
     fn drain(&mut self, sink: &mut Sink<'_>) -> Result<StdInstant, Error> {
         loop {
             match self.rtc.poll_output() {
-                Ok(Output::Timeout(at)) => return Ok(at),
+                Ok(Output::Timeout(at)) => {
+                    self.send_diverted(sink);
+                    return Ok(at);
+                }
                 Ok(Output::Transmit(transmit)) => {
                     let way = FiveTuple {
                         tcp: transmit.proto != Protocol::Udp,
@@ -414,6 +422,7 @@ impl Connection {
             }
             Event::IceConnectionStateChange(state) => match state {
                 IceConnectionState::Connected | IceConnectionState::Completed => {
+                    self.end_diversion(sink);
                     self.on_path(self.session.is_secure(), sink);
                 }
                 IceConnectionState::Disconnected => self.on_path(false, sink),

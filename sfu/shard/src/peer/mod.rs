@@ -18,6 +18,7 @@ mod negotiation;
 mod simulcast_ssrcs;
 mod stream_continuity;
 mod tracks;
+mod unnominated;
 mod uplink;
 
 pub(crate) use burst::{Burst, BurstPacket};

@@ -52,6 +52,8 @@ pub(crate) struct Pc {
     pub(crate) keyframes: Vec<(Mid, Option<Rid>)>,
     /// It sends neither media nor reports.
     pub(crate) is_quiet: bool,
+    /// Its checks that nominate a path are lost.
+    pub(crate) loses_nominations: bool,
     /// Each packet that it writes ends a frame.
     pub(crate) marker: bool,
     deadline: Instant,
@@ -104,6 +106,7 @@ impl Pc {
             connected: false,
             keyframes: Vec::new(),
             is_quiet: false,
+            loses_nominations: false,
             marker: true,
             deadline: now,
         }
@@ -261,6 +264,9 @@ impl Pc {
                 }
                 Output::Transmit(transmit)
                     if self.is_quiet && matches!(transmit.contents.first(), Some(128..=191)) => {}
+                Output::Transmit(transmit)
+                    if self.loses_nominations && sfu_shard::stun::nominates(&transmit.contents) => {
+                }
                 Output::Transmit(transmit) => match &mut self.wire {
                     Wire::Udp(socket) => {
                         let _ = socket.send_to(&transmit.contents, transmit.destination);

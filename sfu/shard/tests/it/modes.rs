@@ -118,6 +118,22 @@ fn a_client_behind_a_udp_firewall_connects_by_tcp() {
 }
 
 #[test]
+fn a_client_gets_video_before_it_has_nominated_its_path() {
+    let mut world = World::new(1, false);
+    let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);
+    let track = world.publish(publisher, 0, &[]);
+
+    let mut connection = Pc::udp();
+    connection.loses_nominations = true;
+    let viewer = world.join_with(0, PeerMode::Single, &[(Video, RecvOnly, &[])], connection);
+    world.subscribe(viewer, track);
+    world.until("video arrives", |w| !w.clients[viewer].publisher.arrived.is_empty());
+
+    world.clients[viewer].publisher.loses_nominations = false;
+    world.until("it goes on", |w| w.clients[viewer].publisher.arrived.len() > 50);
+}
+
+#[test]
 fn a_peer_that_is_closed_leaves_nothing_behind() {
     let mut world = World::new(1, false);
     let publisher = world.join(0, PeerMode::Single, &[(Video, SendOnly, &[])]);

@@ -28,7 +28,7 @@ use str0m::crypto::{
     },
 };
 
-use super::{data::Acks, final_flight::FinalFlight};
+use super::{data::Acks, final_flight::FinalFlight, unnominated::DivertedRecords};
 
 /// A flight of the handshake that is not answered is retransmitted after this time, then after
 /// twice as long, and so on.
@@ -43,6 +43,7 @@ pub(super) struct Keys {
     material: Mutex<Option<Material>>,
     /// SCTP acknowledgement state.
     acks: Mutex<Acks>,
+    pub(super) diverted: DivertedRecords,
 }
 
 struct Material {
@@ -177,8 +178,10 @@ impl std::fmt::Debug for Handshake {
 
 impl DtlsInstance for Handshake {
     fn poll_output<'a>(&mut self, buf: &'a mut [u8]) -> DtlsOutput<'a> {
-        if let Some(packet) = self.last.poll() {
-            return copied(&DtlsOutput::Packet(packet), buf);
+        while let Some(packet) = self.last.poll() {
+            if !self.keys.diverted.offer(packet) {
+                return copied(&DtlsOutput::Packet(packet), buf);
+            }
         }
         if let Some(ack) = self.keys.acks().released() {
             // One that cannot be sent is a packet that was lost.
@@ -197,9 +200,12 @@ impl DtlsInstance for Handshake {
                 DtlsOutput::Packet(packet) => {
                     self.last.on_sent(packet);
                     // Only servers send a `CertificateRequest`.
-                    if let Some(datagram) = rsa::datagram_with_rsa(packet) {
-                        break copied(&DtlsOutput::Packet(&datagram), buf);
+                    let with_rsa = rsa::datagram_with_rsa(packet);
+                    let datagram = with_rsa.as_deref().unwrap_or(packet);
+                    if self.keys.diverted.offer(datagram) {
+                        continue;
                     }
+                    break copied(&DtlsOutput::Packet(datagram), buf);
                 }
                 DtlsOutput::Connected if !self.dtls.is_active() => self.last.begin(self.now),
                 DtlsOutput::Timeout(at) => {
