@@ -29,7 +29,10 @@ pub(super) struct Key<'a> {
 
 impl<'a> Key<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, hash: HASHER.hash_one(bytes) }
+        // Not `hash_one`, which hashes the length first: SipHash ends with it anyway.
+        let mut hasher = HASHER.build_hasher();
+        hasher.write(bytes);
+        Self { bytes, hash: hasher.finish() }
     }
 }
 

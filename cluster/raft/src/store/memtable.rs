@@ -34,6 +34,10 @@ impl Memtables {
             if value.is_some() && !was_there {
                 self.rows.expect(key);
             }
+        }
+
+        // A loop of its own: without locks between them, the CPU's cache misses overlap.
+        for (key, value) in changes.iter_unsorted() {
             self.active.put(key, value);
         }
         self.active.sort();
