@@ -11,7 +11,7 @@ use tantivy::{
 };
 
 use crate::{
-    new_segment::EmptyDocument,
+    new_segment::{self, EmptyDocument},
     schema::{self, IdHasher},
     snapshot::Snapshot,
     update::{RemovalQuery, Update},
@@ -73,13 +73,16 @@ impl IndexFiles {
         complete_before: LogTime,
     ) -> tantivy::Result<()> {
         let mut writer = self.writer()?;
-        let added = update.added.write(&self.index)?;
+        // A crash may have left a file of deletions with the name that this commit will use.
+        writer.garbage_collect_files().wait()?;
+
+        let added = new_segment::write_all(&self.index, self.hasher.salt, update.added)?;
         if !update.removed.is_empty() {
             let removed = Arc::new(update.removed);
-            let spared = added.as_ref().map(SegmentMeta::id);
+            let spared = added.iter().map(SegmentMeta::id).collect();
             writer.delete_query(Box::new(RemovalQuery { removed, spared }))?;
         }
-        if let Some(segment) = added {
+        for segment in added {
             writer.add_segment(segment)?;
         }
 

@@ -9,7 +9,6 @@ use std::{
     io, iter,
 };
 
-use proto::im::Message;
 use tantivy::{
     DocId, Document, Segment, SegmentMeta,
     columnar::{ColumnType, ColumnarWriter},
@@ -22,13 +21,49 @@ use tantivy::{
 };
 
 use crate::{
-    schema::{self, COLUMNS, IdHasher},
+    schema::{self, COLUMNS},
     terms::{self, TextTerm},
 };
 
-/// Messages on their way into one segment. Each is a document, numbered as it is added.
-pub(crate) struct NewSegment {
-    hasher: IdHasher,
+/// A segment is written when its postings take so much memory. A usual batch takes half of it, but
+/// texts in which no term repeats take dozens of times their size.
+const POSTINGS_BYTES_MAX: usize = 32 << 20;
+/// About what a term takes in the table, with its list, and again while the terms are sorted.
+const TERM_BYTES: usize = 128;
+/// What a document takes in a term's list, which may be half empty.
+const POSTING_BYTES: usize = 2 * size_of::<DocId>();
+
+/// A message on its way into a segment.
+pub(crate) struct NewDocument {
+    /// Its values of [`COLUMNS`].
+    pub(crate) row: [u64; COLUMNS.len()],
+    pub(crate) plain_text: String,
+}
+
+/// Writes and syncs the files of the documents' segments. They count once a commit names them.
+pub(crate) fn write_all(
+    index: &tantivy::Index,
+    salt: u64,
+    documents: Vec<NewDocument>,
+) -> tantivy::Result<Vec<SegmentMeta>> {
+    let mut written = Vec::new();
+    let mut segment = NewSegment::new(salt);
+    for document in documents {
+        segment.add(&document);
+        if segment.text.bytes() >= POSTINGS_BYTES_MAX {
+            written.push(segment.write(index)?);
+            segment = NewSegment::new(salt);
+        }
+    }
+
+    if segment.documents > 0 {
+        written.push(segment.write(index)?);
+    }
+    Ok(written)
+}
+
+/// The documents of one segment, numbered as they are added.
+struct NewSegment {
     documents: DocId,
     text: Postings<TextTerm>,
     conversations: Postings<u64>,
@@ -37,31 +72,26 @@ pub(crate) struct NewSegment {
 }
 
 impl NewSegment {
-    pub(crate) fn new(hasher: IdHasher) -> Self {
+    fn new(salt: u64) -> Self {
         Self {
-            hasher,
             documents: 0,
-            text: Postings::new(hasher.salt),
-            conversations: Postings::new(hasher.salt),
+            text: Postings::new(salt),
+            conversations: Postings::new(salt),
             rows: Vec::new(),
         }
     }
 
-    /// Adds a message with its plain text.
-    pub(crate) fn add(&mut self, conversation: u64, message: &Message, text: &str) {
+    fn add(&mut self, NewDocument { row, plain_text }: &NewDocument) {
         let document = self.documents;
         self.documents += 1;
 
-        terms::each_term(text, |term| self.text.add(term, document));
+        let [conversation, ..] = *row;
+        terms::each_term(plain_text, |term| self.text.add(term, document));
         self.conversations.add(conversation, document);
-        self.rows.push(schema::row(self.hasher, conversation, message));
+        self.rows.push(*row);
     }
 
-    /// Writes and syncs its files, unless it is empty. They count once a commit names them.
-    pub(crate) fn write(self, index: &tantivy::Index) -> tantivy::Result<Option<SegmentMeta>> {
-        if self.documents == 0 {
-            return Ok(None);
-        }
+    fn write(self, index: &tantivy::Index) -> tantivy::Result<SegmentMeta> {
         let segment = index.new_segment().with_max_doc(self.documents);
         self.write_columns(&segment)?;
         self.write_placeholders(&segment)?;
@@ -72,7 +102,7 @@ impl NewSegment {
         inverted.close()?;
 
         segment.meta().untrack_temp_docstore();
-        Ok(Some(segment.meta().clone()))
+        Ok(segment.meta().clone())
     }
 
     fn write_columns(&self, segment: &Segment) -> tantivy::Result<()> {
@@ -115,18 +145,28 @@ impl NewSegment {
 }
 
 /// The documents of each term of a field, ascending.
-struct Postings<T>(HashMap<T, Vec<DocId>, TermHasher>);
+struct Postings<T> {
+    lists: HashMap<T, Vec<DocId>, TermHasher>,
+    /// The length of all lists together.
+    count: usize,
+}
 
 impl<T: Copy + Hash + Ord> Postings<T> {
     fn new(salt: u64) -> Self {
-        Self(HashMap::with_hasher(TermHasher(salt)))
+        Self { lists: HashMap::with_hasher(TermHasher(salt)), count: 0 }
     }
 
     fn add(&mut self, term: T, document: DocId) {
-        let documents = self.0.entry(term).or_default();
+        let documents = self.lists.entry(term).or_default();
         if documents.last() != Some(&document) {
             documents.push(document);
+            self.count += 1;
         }
+    }
+
+    /// About what they take in memory.
+    fn bytes(&self) -> usize {
+        self.lists.len() * TERM_BYTES + self.count * POSTING_BYTES
     }
 
     /// `to_bytes` must keep the order of the terms.
@@ -136,11 +176,10 @@ impl<T: Copy + Hash + Ord> Postings<T> {
         field: Field,
         to_bytes: impl Fn(T) -> B,
     ) -> io::Result<()> {
-        let mut postings: Vec<_> = self.0.into_iter().collect();
+        let mut postings: Vec<_> = self.lists.into_iter().collect();
         postings.sort_unstable_by_key(|(term, _)| *term);
-        let tokens = postings.iter().map(|(_, documents)| documents.len() as u64).sum();
 
-        let mut serializer = inverted.new_field(field, tokens, None)?;
+        let mut serializer = inverted.new_field(field, self.count as u64, None)?;
         for (term, documents) in postings {
             serializer.new_term_without_freq(to_bytes(term).as_ref())?;
             for document in documents {

@@ -16,7 +16,7 @@ use tantivy::{
 
 use crate::{
     feed::{CHANGE_BYTES, Change, Round},
-    new_segment::NewSegment,
+    new_segment::NewDocument,
     schema::{self, IdHasher},
     snapshot,
 };
@@ -25,7 +25,7 @@ use crate::{
 pub(crate) struct Update {
     hasher: IdHasher,
     pub(crate) removed: BTreeMap<u64, RemovedMessages>,
-    pub(crate) added: NewSegment,
+    pub(crate) added: Vec<NewDocument>,
     /// About what it takes in memory.
     pub(crate) bytes: usize,
 }
@@ -38,8 +38,8 @@ pub(crate) struct RemovedMessages {
 }
 
 impl Update {
-    pub(crate) fn new(hasher: IdHasher) -> Self {
-        Self { hasher, removed: BTreeMap::new(), added: NewSegment::new(hasher), bytes: 0 }
+    pub(crate) const fn new(hasher: IdHasher) -> Self {
+        Self { hasher, removed: BTreeMap::new(), added: Vec::new(), bytes: 0 }
     }
 
     /// The update for some changes. Text that came and went among them never reaches the disk.
@@ -77,7 +77,8 @@ impl Update {
         let text = state_chat::plain_text(content);
 
         self.bytes += text.len() + 2 * CHANGE_BYTES;
-        self.added.add(conversation, message, &text);
+        let row = schema::row(self.hasher, conversation, message);
+        self.added.push(NewDocument { row, plain_text: text });
     }
 
     pub(crate) fn remove(&mut self, conversation: u64, seq: Sequence) {
@@ -96,8 +97,8 @@ impl Update {
 #[derive(Clone, Debug)]
 pub(crate) struct RemovalQuery {
     pub(crate) removed: Arc<BTreeMap<u64, RemovedMessages>>,
-    /// The segment that the same update adds. It has the new texts of edited messages.
-    pub(crate) spared: Option<SegmentId>,
+    /// The segments that the same update adds. They have the new texts of edited messages.
+    pub(crate) spared: Vec<SegmentId>,
 }
 
 impl Query for RemovalQuery {
@@ -108,7 +109,7 @@ impl Query for RemovalQuery {
 
 impl Weight for RemovalQuery {
     fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
-        if self.spared == Some(segment.segment_id()) {
+        if self.spared.contains(&segment.segment_id()) {
             return Ok(Box::new(EmptyScorer));
         }
         let seqs = snapshot::column(segment, schema::SEQ)?;

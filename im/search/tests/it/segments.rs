@@ -1,8 +1,9 @@
 //! The segments that the indexer writes are those that tantivy reads and merges.
 
-use std::fs;
+use std::{fs, path::Path};
 
 use proto::im::Sequence;
+use tantivy::Directory as _;
 
 use crate::node::{Node, edit, recall, search};
 
@@ -46,6 +47,60 @@ fn an_edit_removes_the_old_text_and_not_the_new_one_of_the_same_commit() {
     let index = tantivy::Index::open_in_dir(node.dir()).unwrap();
     let segments = index.searchable_segment_metas().unwrap();
     assert_eq!(segments.iter().map(tantivy::SegmentMeta::num_docs).sum::<u32>(), 1);
+}
+
+#[test]
+fn a_batch_in_which_no_term_repeats_is_written_in_pieces() {
+    const MESSAGES: u32 = 300;
+    const WORDS: u32 = 1_000;
+    // Three Canadian syllabics, which folding leaves as they are.
+    let word = |number: u32| -> String {
+        let digits = [number / 10_000, number / 100 % 100, number % 100];
+        digits.into_iter().map(|digit| char::from_u32(0x1401 + digit).unwrap()).collect()
+    };
+
+    let mut node = Node::started();
+    node.send("ada", "c:ada:bob", "old text");
+    node.send("ada", "c:ada:bob", "old text");
+    node.restart();
+
+    // The edits fall into different pieces, and must not remove themselves from either.
+    node.act(Some("ada"), edit("c:ada:bob", Sequence(1), "new text")).unwrap();
+    for message in 0..MESSAGES {
+        let words: Vec<_> = (0..WORDS).map(|place| word(message * WORDS + place)).collect();
+        node.send("ada", "c:ada:bob", &words.join(" "));
+    }
+    node.act(Some("ada"), edit("c:ada:bob", Sequence(2), "new text")).unwrap();
+    node.stop();
+
+    let index = tantivy::Index::open_in_dir(node.dir()).unwrap();
+    let segments = index.searchable_segment_metas().unwrap();
+    assert_eq!(segments.len(), 2);
+    assert_eq!(segments.iter().map(tantivy::SegmentMeta::num_docs).sum::<u32>(), MESSAGES + 2);
+}
+
+#[test]
+fn deletions_that_a_crash_left_behind_cause_no_rebuild() {
+    let mut node = Node::started();
+    node.send("ada", "c:ada:bob", "kept text");
+    node.send("ada", "c:ada:bob", "recalled text");
+    node.stop();
+    node.act(Some("ada"), recall("c:ada:bob", Sequence(2))).unwrap();
+
+    // The files that the next commit may begin. They are named after its number.
+    let index = tantivy::Index::open_in_dir(node.dir()).unwrap();
+    let commit = index.load_metas().unwrap();
+    let segment = commit.segments[0].id().uuid_string();
+    for number in commit.opstamp..commit.opstamp + 8 {
+        let name = format!("{segment}.{number}.del");
+        drop(index.directory().open_write(Path::new(&name)).unwrap());
+    }
+    let witness = node.dir().join("witness");
+    fs::write(&witness, "").unwrap();
+
+    node.restart();
+    assert_eq!(node.find("bob", "text"), ["kept text"]);
+    assert!(witness.exists(), "a rebuild deletes the folder");
 }
 
 #[test]
