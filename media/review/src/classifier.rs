@@ -1,6 +1,6 @@
 //! Requests to the operator's classifier.
 
-use std::{error::Error, fmt, iter, time::Duration};
+use std::{error::Error, fmt, io, iter, time::Duration};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use media_model::{
@@ -42,13 +42,21 @@ struct Failure {
 
 impl Classifier {
     /// The classifier of a checked configuration, which need not name one.
-    #[must_use]
-    pub fn new(config: &Config) -> Self {
+    ///
+    /// # Errors
+    /// It names one, and no HTTP client can be made.
+    pub fn new(config: &Config) -> io::Result<Self> {
         for result in ["pass", "mark", "block", "fault"] {
             snapshots_total(result).increment(0);
         }
+
         let builder = || platform_outbound::client_builder().connect_timeout(CONNECT_WITHIN);
-        Self { config: Reloadable::new(config.clone()), client: LazyClient::new(builder) }
+        let client = LazyClient::new(builder);
+        if !config.server_url.is_empty() {
+            // Otherwise new assets would be held for reviews that cannot succeed.
+            client.get().map_err(io::Error::other)?;
+        }
+        Ok(Self { config: Reloadable::new(config.clone()), client })
     }
 
     /// Applies a checked configuration.

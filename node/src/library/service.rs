@@ -284,7 +284,7 @@ impl Assets {
         let sources = Sources::start(&config.sources, context)?.with_reserve(blobs.reserve_bytes());
         let library = Library::start(context, &blobs, embed_page)?;
 
-        let classifier = Classifier::new(&media.review);
+        let classifier = Classifier::new(&media.review)?;
         let holder = classifier.clone();
         library.hold_new_assets(move || holder.holds_new_assets());
 
