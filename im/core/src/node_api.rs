@@ -12,7 +12,7 @@ use proto::{
 use rooms_signal::node_api::NodeError;
 use tokio::sync::{mpsc, oneshot};
 
-pub use super::resume_buffer::in_flight::{InFlight, InFlightCount};
+pub use super::resume_buffer::in_flight::InFlight;
 
 /// The queue towards the node.
 pub type Requests = mpsc::Sender<Request>;

@@ -12,10 +12,10 @@ use im_core::{
     links::Links,
     live_chat::{LeaseRequest, LiveChats, Reactions},
     node_api::{
-        CommandReply, CompletedCommand, InFlight, InFlightCount, NodeEvent, NodeEvents,
-        PeerMessage, Request, RequestError, Requests,
+        CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
+        RequestError, Requests,
     },
-    resume_buffer::{Close, ResumeBuffer, deferred::DeferredPushes},
+    resume_buffer::{Close, ResumeBuffer},
     token::{Bearer, Tokens, User},
     wire::pb,
 };
@@ -77,8 +77,6 @@ pub struct Inner {
     /// Wrong passwords and refresh tokens, by network.
     pub(crate) failures: RequestLimits,
     pub(crate) replays: IdempotencyCache,
-    /// The messages of all sockets that wait for the log.
-    pub(crate) in_flight: InFlightCount,
     requests: Requests,
     hub: Mutex<Hub>,
     live: Mutex<LiveChats>,
@@ -133,7 +131,6 @@ impl Chat {
             entries: RequestLimits::default(),
             failures: RequestLimits::default(),
             replays: IdempotencyCache::default(),
-            in_flight: InFlightCount::default(),
             requests,
             hub: Mutex::new(Hub::new(config.offline_after).with_links(links.clone())),
             links,
@@ -159,17 +156,16 @@ impl Chat {
     pub async fn run(self, mut notices: NodeEvents) {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         let mut invitations = self.shared.log.subscribe::<ChatInvitations>();
-        let mut deferred = DeferredPushes::default();
         loop {
             let hub_at = self.hub.lock().poll_timeout();
             let live_at = self.live.lock().poll_timeout();
-            let due = hub_at.into_iter().chain(live_at).chain(deferred.poll_timeout()).min();
+            let due = hub_at.into_iter().chain(live_at).min();
             tokio::select! {
                 count = notices.recv_many(&mut taken, EVENTS_PER_BATCH) => {
                     if count == 0 {
                         break;
                     }
-                    self.on_node_events(taken.drain(..), &mut deferred);
+                    self.on_node_events(taken.drain(..));
                 }
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
                 () = self.earlier.notified() => {}
@@ -177,7 +173,6 @@ impl Chat {
                 update = invitations.next() => self.push_calls(update),
             }
             let now = Instant::now();
-            deferred.handle_timeout(now);
             self.hub(|hub| hub.handle_timeout(now));
             self.live(|live| live.handle_timeout(now));
         }
@@ -225,11 +220,7 @@ impl Chat {
         *live_in_calls && !live_in_calls_open && calls.is_open(room)
     }
 
-    fn on_node_events(
-        &self,
-        notices: impl Iterator<Item = NodeEvent>,
-        deferred: &mut DeferredPushes,
-    ) {
+    fn on_node_events(&self, notices: impl Iterator<Item = NodeEvent>) {
         let now = Instant::now();
         let (mut for_live, mut answers) = (Vec::new(), Vec::new());
         let ((), asleep) = self.hub_quietly(|hub| {
@@ -271,17 +262,16 @@ impl Chat {
             });
         }
         // Replies first, then wake-ups for events: a session that gets both writes once.
-        deferred.wake(now, &self.in_flight, asleep, || {
-            for CompletedCommand { back, reply } in answers {
-                back.send(reply);
-            }
-        });
+        for CompletedCommand { back, reply } in answers {
+            back.send(reply);
+        }
+        wake(&asleep);
     }
 
     /// Runs `ask` on the hub and sends the resulting peer messages, best effort.
     pub(crate) fn hub<T>(&self, ask: impl FnOnce(&mut Hub) -> T) -> T {
         let (answer, asleep) = self.hub_quietly(ask);
-        asleep.iter().for_each(|mailbox| mailbox.wake_for_items());
+        wake(&asleep);
         answer
     }
 
@@ -500,6 +490,10 @@ impl Chat {
     pub(crate) const fn by_backend(user: Option<UserId>) -> Actor {
         Actor::Backend { user }
     }
+}
+
+fn wake(asleep: &[Arc<ResumeBuffer>]) {
+    asleep.iter().for_each(|mailbox| mailbox.wake_for_items());
 }
 
 fn count_messages(events: &[Event]) {

@@ -59,15 +59,13 @@ pub(crate) struct Script {
     pub(crate) config: im_server::Config,
     pub(crate) answer: Answering,
     pub(crate) tell: Telling,
-    /// Commands are recorded, and never answered.
-    pub(crate) is_stalled: bool,
 }
 
 impl Default for Script {
     fn default() -> Self {
         let mut config = im_server::Config::new(Secret::from("a secret of chat"));
         config.sign_up = true;
-        Self { config, answer: Arc::new(|_| None), tell: Arc::new(|_| None), is_stalled: false }
+        Self { config, answer: Arc::new(|_| None), tell: Arc::new(|_| None) }
     }
 }
 
@@ -157,15 +155,10 @@ async fn node(
 ) {
     let mut heads = BTreeMap::<ConversationId, u64>::new();
     let mut leases = BTreeMap::<LiveChatId, LiveChatLease>::new();
-    let mut unanswered = Vec::new();
     while let Some(request) = asks.recv().await {
         match request {
             Request::Propose { command, back, .. } => {
                 changes.lock().unwrap().push((*command).clone());
-                if script.is_stalled {
-                    unanswered.push(back);
-                    continue;
-                }
                 let answer = (script.answer)(&command).unwrap_or_else(|| {
                     if let Action::Live { room, action } = &command.action {
                         return Ok(live(&notices, &mut leases, room, action));

@@ -5,7 +5,6 @@ use std::{sync::Arc, time::Duration};
 use futures_util::SinkExt as _;
 use im_core::{
     node_api::{NodeEvent, RequestError},
-    resume_buffer::deferred::BUSY_IN_FLIGHT_MIN,
     wire::pb::{self, client_frame, server_frame::Body},
 };
 use proto::im::{
@@ -53,27 +52,6 @@ async fn requests_of_one_client_keep_their_order() {
         let Body::Sent(sent) = ada.answer(rid).await else { panic!("not sent") };
         assert_eq!(sent.seq, u64::from(rid) - 9);
     }
-}
-
-#[tokio::test]
-async fn a_deferred_push_arrives_although_the_response_never_does() {
-    let mut script = Script { is_stalled: true, ..Script::default() };
-    script.config.limits.sends_burst = 1_000;
-    script.config.limits.frames_burst = 1_000;
-    script.config.limits.in_flight_max = 1_000;
-    let world = World::start(script).await;
-    let mut ada = world.enter("ada", "phone").await;
-
-    for _ in 0..BUSY_IN_FLIGHT_MIN {
-        ada.say(5, text("g:team", "hello")).await;
-    }
-    // Requests are executed in order, so all messages are in flight after this.
-    ada.ask(6, client_frame::Body::Ping(pb::Ping::default())).await;
-
-    let conversation = "g:team".parse().unwrap();
-    world.tell(Event::Message { conversation, message: Box::new(message(1)) }).await;
-    let frame = ada.next().await.unwrap();
-    assert!(matches!(frame.body, Some(Body::Message(_))), "{frame:?}");
 }
 
 #[tokio::test]

@@ -13,18 +13,6 @@ use crate::{
     wire::pb::{self, server_frame::Body},
 };
 
-/// Counts the [`InFlight`] commands of all sessions of a node.
-#[derive(Debug, Default)]
-pub struct InFlightCount(Arc<()>);
-
-impl InFlightCount {
-    /// The commands that have no reply yet.
-    #[must_use]
-    pub fn get(&self) -> usize {
-        Arc::strong_count(&self.0) - 1
-    }
-}
-
 /// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports
 /// an unknown outcome.
 #[derive(Debug)]
@@ -35,27 +23,13 @@ pub struct InFlight {
     rid: u32,
     about: String,
     is_answered: bool,
-    /// Its share of the node's [`InFlightCount`].
-    _counted: Arc<()>,
 }
 
 impl InFlight {
     /// Counts a request of one of the session's sockets, `about` what it said.
-    pub fn new(
-        count: &InFlightCount,
-        mailbox: &Arc<ResumeBuffer>,
-        (socket, rid): (u64, u32),
-        about: String,
-    ) -> Self {
+    pub fn new(mailbox: &Arc<ResumeBuffer>, (socket, rid): (u64, u32), about: String) -> Self {
         mailbox.in_flight.fetch_add(1, Ordering::Relaxed);
-        Self {
-            mailbox: Arc::clone(mailbox),
-            socket,
-            rid,
-            about,
-            is_answered: false,
-            _counted: Arc::clone(&count.0),
-        }
+        Self { mailbox: Arc::clone(mailbox), socket, rid, about, is_answered: false }
     }
 
     /// Puts the answer in, and wakes the session if nothing else has woken it.
@@ -74,9 +48,9 @@ impl InFlight {
             Err(refused) => Body::Error(output::error(&Error::from(refused))),
         };
         let frame = pb::ServerFrame { rid: self.rid, push: 0, body: Some(body) };
-        let must_wake = self.mailbox.socket() == self.socket
+        let is_first = self.mailbox.socket() == self.socket
             && self.mailbox.put(Item::Control(self.mailbox.codec.encode(&frame)));
-        if must_wake {
+        if is_first {
             self.mailbox.wake.notify_one();
         }
     }

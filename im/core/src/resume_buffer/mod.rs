@@ -25,7 +25,6 @@ use super::{
     },
 };
 
-pub mod deferred;
 pub(crate) mod in_flight;
 mod probes;
 #[cfg(test)]
@@ -144,8 +143,6 @@ struct Inner {
     /// Which socket it is: a task that finds another number has been taken over.
     socket: u64,
     closed: Option<Close>,
-    /// Set while pushes wait for a response, and the session was not woken for them.
-    deferred_until: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -183,7 +180,7 @@ impl ResumeBuffer {
         self.wake.notify_one();
     }
 
-    /// Puts an item in. True: no other waits, or only deferred ones, so the session must be woken
+    /// Puts an item in. True: it is the first that waits, so the session must be woken
     /// ([`Self::wake_for_items`]), but not before everything else for it is in as well: what
     /// waits leaves in one write. A client that cannot keep up even so is closed.
     pub fn put(&self, item: Item) -> bool {
@@ -191,13 +188,13 @@ impl ResumeBuffer {
         if inner.closed.is_some_and(|closed| !closed.resumable()) {
             return false;
         }
-        let must_wake = inner.send_queue.is_empty() || inner.deferred_until.is_some();
+        let is_first = inner.send_queue.is_empty();
         if inner.send_queue.push(item).is_err() {
             metrics::counter!("stoa_im_sessions_slow_total").increment(1);
             inner.closed = Some(Close::TooSlow);
             return true;
         }
-        must_wake
+        is_first
     }
 
     /// Wakes the session unless it has taken everything meanwhile.
@@ -241,7 +238,6 @@ impl ResumeBuffer {
     /// The next frame for the socket: one, or a batch of what waits. Pushes are numbered and kept.
     pub fn take(&self, now: Instant) -> Option<Bytes> {
         let mut inner = self.lock();
-        inner.deferred_until = None;
         let mut frames: Vec<Bytes> = Vec::new();
         let mut bytes = 0;
         while frames.len() < BATCH_FRAMES_MAX && bytes < BATCH_BYTES_MAX {

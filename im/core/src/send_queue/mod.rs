@@ -188,12 +188,6 @@ impl SendQueue {
         self.frames == 0 && self.hints.is_empty() && self.sync.is_none()
     }
 
-    /// Whether every frame that waits is one that is kept for resuming.
-    #[must_use]
-    pub fn has_only_kept(&self) -> bool {
-        self.queues.iter().filter_map(VecDeque::front).all(Item::is_kept)
-    }
-
     /// Frames and bytes that wait.
     #[must_use]
     pub const fn waiting(&self) -> (usize, usize) {

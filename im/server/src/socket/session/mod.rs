@@ -270,8 +270,7 @@ impl ChatConnection {
         let NodeRequest { change: Some(change), then: None, about } = asking else {
             return Err(Error::Internal);
         };
-        let asked =
-            || InFlight::new(&self.chat.in_flight, &self.mailbox, (self.socket, rid), about);
+        let asked = || InFlight::new(&self.mailbox, (self.socket, rid), about);
         self.chat.change_now(change, asked)
     }
 
