@@ -101,14 +101,15 @@ impl Arrivals {
             self.every = EVERY_MIN;
         }
         let Some(number) = extend16(self.newest, seq) else { return };
+        let reported_at = now - stalled;
         if number > self.newest {
-            self.advance(now, number);
+            self.advance(reported_at, number);
         } else if self.newest - number >= self.len() {
             return;
         }
         let place = self.place(number);
         let Some(time) = self.times.get_mut(place).filter(|time| **time >= MASKED) else { return };
-        *time = now - stalled;
+        *time = reported_at;
         self.fates.arrived += 1;
         self.fates.found += u32::from(number < self.counted);
         self.fates.bytes += u64::try_from(bytes).unwrap_or(0);

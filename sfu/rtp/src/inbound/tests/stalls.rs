@@ -43,3 +43,19 @@ fn a_stall_is_left_out_of_the_feedback_to_a_sender_that_tells_its_send_times() {
     assert_eq!(reported_gap_ms(4), 10);
     assert_eq!(reported_gap_ms(0), 500);
 }
+
+#[test]
+fn a_stall_does_not_shorten_the_wait_for_a_late_packet() {
+    let stalled = 1_250 * MS;
+    let mut arrivals = Arrivals::default();
+    let mut now = Instant(2_000_000);
+
+    for seq in (0..300_u16).filter(|seq| *seq != 5) {
+        now = now + 2 * MS;
+        arrivals.on_stalled_packet(now, stalled, seq, 100);
+        arrivals.write(now, Ssrc(1), CAMERA, &mut Vec::new());
+    }
+
+    arrivals.on_stalled_packet(now, stalled, 5, 100);
+    assert_eq!(arrivals.take_counts().found, 1);
+}

@@ -79,14 +79,19 @@ impl StallFilter {
 
         let packet = Newest { send_time, arrived_at: now };
         let before = *self.newest.get_or_insert(packet);
-        // A packet that was overtaken says nothing about the path as it is now.
-        let Some(send_gap) = time_between(before.send_time, send_time) else { return self.stalled };
-
+        let send_gap = time_between(before.send_time, send_time);
         let arrival_gap = now.since(before.arrived_at);
-        if arrival_gap.abs_diff(send_gap) > CHANGE_MAX {
-            *self = Self::default();
-        } else {
+
+        // A packet that was overtaken says nothing about the path as it is now. After half a wrap
+        // of silence, every packet would look like one.
+        if send_gap.is_none() && arrival_gap <= CHANGE_MAX {
+            return self.stalled;
+        }
+
+        if let Some(send_gap) = send_gap.filter(|gap| arrival_gap.abs_diff(*gap) <= CHANGE_MAX) {
             self.on_gaps(now, send_gap, arrival_gap, u32::try_from(bytes).unwrap_or(u32::MAX));
+        } else {
+            *self = Self::default();
         }
 
         self.newest = Some(packet);

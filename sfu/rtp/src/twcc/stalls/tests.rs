@@ -76,7 +76,8 @@ fn call(mut path: Path, is_filtered: bool) -> Outcome {
     while now < Instant(120_000_000) {
         let measured = now >= Instant(60_000_000);
         let round_ends = now + ROUND;
-        let (sent_before, reported_before) = (last_sent, last_reported);
+        let sent_before = last_sent;
+        let reported_before = last_reported;
         let mut bits = 0;
 
         while now < round_ends {
@@ -196,4 +197,17 @@ fn a_clock_step_an_overtaken_packet_and_a_missing_send_time_are_no_stalls() {
     assert_eq!(hidden(66_510, None), Duration::ZERO);
     assert_eq!(hidden(66_520, Some(66_030)), Duration::ZERO);
     assert_eq!(hidden(67_000, Some(66_040)), Duration::ZERO, "some packets have no send time");
+}
+
+#[test]
+fn a_stall_is_hidden_after_half_a_wrap_of_silence() {
+    let mut filter = StallFilter::default();
+    let mut hidden = |arrived_ms: u64, sent_ms: u64| {
+        let sent = send_time(Instant(sent_ms * 1_000));
+        filter.on_packet(Instant(arrived_ms * 1_000), Some(sent), BYTES)
+    };
+
+    assert_eq!(hidden(1_000, 1_000), Duration::ZERO);
+    assert_eq!(hidden(41_000, 41_000), Duration::ZERO);
+    assert_eq!((hidden(41_500, 41_010).as_micros() + 500) / 1_000, 490);
 }
