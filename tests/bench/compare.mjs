@@ -121,7 +121,7 @@ async function measureOnce(part, side, label) {
     return figures;
   } catch (error) {
     console.error(`${label} failed: ${error.message}`);
-    notes.push(`${label} FAILED and gives no figure: ${error.message.split("\n")[0]}`);
+    notes.push(`${label} FAILED and is left out: ${error.message.split("\n")[0]}`);
     process.exitCode = 1;
     return [];
   } finally {

@@ -45,12 +45,16 @@ async function forward({ program, isLiveKit }, setup, load, flags) {
 
   const { people, received, lostPercent, pictures, serverUsEach, measuredS, trusted } = outcome;
   const overload = trusted ? "" : ", and the generator was overloaded";
-  if (people.here < people.expected) throw new Error(`only ${people.here} of ${people.expected} participants stayed${overload}`);
-  if (received.media === 0) throw new Error("no media arrived");
-  if (lostPercent > 0) throw new Error(`${lostPercent.toPrecision(2)} % of the packets were lost${overload}`);
-  if (pictures.frozenPercent >= FROZEN_PERCENT_MAX) throw new Error(`video was frozen ${pictures.frozenPercent.toFixed(0)} % of the time${overload}`);
+  if (received.media === 0) throw new Error(`no media arrived for ${people.here} of ${people.expected} participants${overload}`);
 
-  return { figures: [serverUsEach, received.media / measuredS], caveat: trusted ? "" : "the generator was overloaded" };
+  const perSecond = received.media / measuredS;
+  const cost = `${serverUsEach.toFixed(2)} µs per packet, ${perSecond.toFixed(0)} packets a second`;
+  const unsound = (/** @type {string} */ reason) => new Error(`${reason}${overload} (${cost})`);
+  if (people.here < people.expected) throw unsound(`only ${people.here} of ${people.expected} participants stayed`);
+  if (lostPercent > 0) throw unsound(`${lostPercent.toPrecision(2)} % of the packets were lost`);
+  if (pictures.frozenPercent >= FROZEN_PERCENT_MAX) throw unsound(`video was frozen ${pictures.frozenPercent.toFixed(0)} % of the time`);
+
+  return { figures: [serverUsEach, perSecond], caveat: trusted ? "" : "the generator was overloaded" };
 }
 
 /**
