@@ -83,7 +83,11 @@ impl GroupCommit {
         while let Some(submission) = next {
             // A truncated batch is for those who apply it to report.
             if let Some((origin, commands)) = CommandBatch::decode(&submission.batch) {
-                open.add(clock::instant(), origin.node, commands.len());
+                if self.raft.voter_ids().any(|voter| voter == u64::from(origin.node)) {
+                    open.add(clock::instant(), origin.node, commands.len());
+                } else {
+                    open.add_from_learner(commands.len());
+                }
             }
             group.push(submission);
             if group.len() >= GROUP_BATCHES_MAX {

@@ -1,6 +1,6 @@
 //! How long a group of batches waits for those of other proposers. Pure.
 //!
-//! Only a large group waits, and only for proposers that are *busy*: those whose batch was large a
+//! Only a large group waits, and only for proposers that are *busy*: voters whose batch was large a
 //! moment ago, and who will therefore send the next one soon.
 
 use std::{
@@ -49,7 +49,7 @@ pub(super) struct OpenGroup<'a> {
 }
 
 impl OpenGroup<'_> {
-    /// Notes a batch of so many commands.
+    /// Notes a voter's batch of so many commands.
     pub(super) fn add(&mut self, now: Instant, proposer: u16, commands: usize) {
         self.commands = self.commands.saturating_add(commands);
         if commands >= LARGE_COMMANDS {
@@ -60,6 +60,12 @@ impl OpenGroup<'_> {
         if commands < BATCH_COMMANDS_MAX {
             self.arrived.insert(proposer);
         }
+    }
+
+    /// Notes a learner's batch. A learner is never waited for: a distant one does not fall into
+    /// step with the voters, so most of their groups would wait in vain.
+    pub(super) const fn add_from_learner(&mut self, commands: usize) {
+        self.commands = self.commands.saturating_add(commands);
     }
 
     /// Until when to wait for another batch; `None` if the group is to be written now.
@@ -107,6 +113,19 @@ mod tests {
         let mut group = schedule.open(now);
         group.add(now, 3, 15);
         assert_eq!(group.waits_until(), None);
+
+        let mut group = schedule.open(now);
+        group.add(now, 1, 30);
+        group.add(now, 2, 30);
+        assert_eq!(group.waits_until(), None);
+    }
+
+    #[test]
+    fn a_learner_waits_for_the_busy_voters_but_they_do_not_wait_for_it() {
+        let (mut schedule, now) = with_busy(&[1, 2]);
+        let mut group = schedule.open(now);
+        group.add_from_learner(200);
+        assert_eq!(group.waits_until(), Some(now + WAIT_MAX));
 
         let mut group = schedule.open(now);
         group.add(now, 1, 30);
