@@ -171,7 +171,7 @@ impl Inbound {
     }
 
     /// Finds the earliest request, after any change to the tracks. [`Self::due_at`] is asked for
-    /// each frame that the client is sent, and must not visit them.
+    /// each packet that the client sends, and must not visit them.
     pub(super) fn plan_requests(&mut self) {
         let tracks = self.sources.iter().filter(|source| source.is_current);
         let tracks = tracks.filter_map(|source| source.track.as_ref());
