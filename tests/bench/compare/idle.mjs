@@ -2,7 +2,7 @@
 
 import { StoaNode } from "../../harness/node.mjs";
 import { measuredTime } from "../../harness/wait.mjs";
-import { residentBytes, threadCounters } from "../history/process.mjs";
+import { anonymousBytes, residentBytes, threadCounters } from "../history/process.mjs";
 import { startLiveKit } from "../livekit.mjs";
 
 const CONFIG = 'rtc.bind = "127.0.0.1"\nrtc.shards = 1\n';
@@ -30,13 +30,13 @@ async function idleCost(pid, seconds) {
     const growth = [...last].map(([thread, counters]) => counters[name] - (first.get(thread)?.[name] ?? 0));
     return growth.reduce((sum, one) => sum + one, 0) / elapsedS;
   };
-  return [100 * perSecond("cpu"), perSecond("sleeps"), residentBytes(pid) / 1e6];
+  return [100 * perSecond("cpu"), perSecond("sleeps"), residentBytes(pid) / 1e6, anonymousBytes(pid) / 1e6];
 }
 
 /** @type {import("../compare.mjs").Part} */
 export const idle = {
   suitsLiveKit: true,
-  rows: () => ["idle: CPU, % of a core", "idle: wake-ups a second", "idle: resident memory, MB"],
+  rows: () => ["idle: CPU, % of a core", "idle: wake-ups a second", "idle: resident memory, MB", "idle: of that anonymous, MB"],
 
   async measure({ program, isLiveKit }, { folder, seconds = IDLE_S }) {
     const server = await (isLiveKit ? startLiveKit(program, folder) : StoaNode.start({ program, config: CONFIG, data: folder }));

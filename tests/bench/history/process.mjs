@@ -46,6 +46,15 @@ export function residentBytes(pid) {
 }
 
 /**
+ * The resident bytes that no file backs. The others are mostly the program's code, which the kernel may reclaim.
+ * @type {(pid: number) => number}
+ */
+export function anonymousBytes(pid) {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) * 1024;
+}
+
+/**
  * The bytes that a process has had written to disks. A page counts each time that it becomes dirty.
  * @type {(pid: number) => number}
  */
