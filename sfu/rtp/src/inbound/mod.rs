@@ -39,7 +39,7 @@ use crate::{
     red,
     rtcp::{Block, SenderInfo},
     srtp::{self, Opener},
-    twcc::{Arrivals, StallFilter},
+    twcc::{Arrivals, LossWatch, StallFilter},
 };
 
 /// SSRCs of one connection at most; the one that was silent longest makes room.
@@ -122,6 +122,7 @@ pub struct Inbound {
     heard: Option<Ssrc>,
     arrivals: Arrivals,
     stalls: StallFilter,
+    loss_watch: LossWatch,
     /// `None` until something was reported.
     losses: Option<LossBasedControl>,
     link: PathStats,
@@ -197,7 +198,9 @@ impl Inbound {
         let header = Header::read(packet)?;
         let extensions = header.extensions(&ids);
         if let Some(seq) = extensions.transport_seq {
-            let stalled = self.stalls.on_packet(now, extensions.abs_send_time, bytes);
+            let is_lossy = self.loss_watch.on_packet(now, seq);
+            let send_time = extensions.abs_send_time.filter(|_| !is_lossy);
+            let stalled = self.stalls.on_packet(now, send_time, bytes);
             self.arrivals.on_stalled_packet(now, stalled, seq, bytes);
         }
         self.heard = Some(ssrc);

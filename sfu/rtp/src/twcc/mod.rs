@@ -12,7 +12,10 @@ mod write;
 use proto::media::Ssrc;
 
 pub use self::arrivals::Arrivals;
-pub(crate) use self::{arrivals::ArrivalCounts, stalls::StallFilter};
+pub(crate) use self::{
+    arrivals::ArrivalCounts,
+    stalls::{LossWatch, StallFilter},
+};
 use crate::packet::{Malformed, be16, be32, extend16};
 
 /// Numbers behind the newest that reports are made of: more than a sender remembers. It bounds what

@@ -8,9 +8,13 @@
 //!
 //! docs/decisions/0006-losses-that-browsers-hear-of.md has the reasons and the cost.
 
+mod loss_watch;
+
 use std::time::Duration;
 
 use proto::time::Instant;
+
+pub(crate) use self::loss_watch::LossWatch;
 
 /// A path stalls if its delay rises by this much between two packets. Bursts of other traffic at a
 /// bottleneck make smaller steps, and senders must see those.
