@@ -1,4 +1,4 @@
-//! Tests of the arrival times that a sender is told when its path stalls.
+//! Tests of the arrival times that are reported to a sender whose path stalls.
 
 use super::*;
 use crate::twcc::Reader;

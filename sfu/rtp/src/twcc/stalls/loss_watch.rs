@@ -1,7 +1,7 @@
 //! Whether a sender's path loses too much for its stalls to be hidden. Hot path.
 //!
 //! A repair over a path that stalls comes too late, so there every loss freezes the video. Few and
-//! small frames suffer least, and a browser sends those when it is told of the stalls.
+//! small frames suffer least, and a browser sends those when the stalls are reported.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Stalls of the path from a sender, which are left out of the arrival times that it is told. Hot
+//! Stalls of the path from a sender, which are left out of the arrival times in our feedback. Hot
 //! path.
 //!
 //! A browser takes every rise of the one-way delay for a queue. On a path that stalls, such as a
