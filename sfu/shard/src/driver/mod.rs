@@ -131,7 +131,7 @@ impl Shard {
         let began_at = self.now.us;
         self.counters.turns.add(1);
 
-        // Whoever hands the thread something wakes it, so most turns have only datagrams to read.
+        // Whoever queues work for the thread wakes it, so most iterations only read datagrams.
         let mut more = false;
         let is_woken = ready.iter().any(|event| event.token() != UDP);
         if is_woken || self.work.inbox_at <= began_at {
