@@ -35,7 +35,7 @@ const SETUPS = {
   after: { after: [{ url: backend.url }] },
 };
 
-const node = await StoaNode.start({ config: UNLIMITED });
+const node = await StoaNode.start({ dev: true, config: UNLIMITED });
 const users = Array.from({ length: SENDERS }, (_, n) => `sender${n}`);
 await enroll(node, [...users, "sink"]);
 const senders = await Promise.all(users.map((user) => Chatter.connect(node, user)));

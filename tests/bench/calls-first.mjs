@@ -52,7 +52,7 @@ async function queueOf(node) {
   return { waiting: gauge("steps_waiting"), running: gauge("steps_running"), isSuspended: gauge("workers_suspended") > 0 };
 }
 
-const node = await StoaNode.start({ env: { STOA_MEDIA__TASKS__SLOTS: "4" } });
+const node = await StoaNode.start({ dev: true, env: { STOA_MEDIA__TASKS__SLOTS: "4" } });
 const [client, chromium] = [new LibraryClient(node), await (IS_APART ? Browser.chromium() : Browser.chromiumInThisSession())];
 let load;
 try {

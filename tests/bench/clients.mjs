@@ -61,7 +61,7 @@ function medianAndWorst(values) {
   return `${sorted[Math.floor(sorted.length / 2)].toFixed(0)} (${sorted.at(-1).toFixed(0)})`;
 }
 
-const node = await StoaNode.start({ config: CONFIG });
+const node = await StoaNode.start({ dev: true, config: CONFIG });
 try {
   await ok(node, "POST", "/accounts", { token: backendToken(), body: { user: "ada", password: passwordOf("ada") } });
   await enroll(node, ["bob"]);

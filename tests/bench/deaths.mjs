@@ -79,7 +79,7 @@ class Recordings {
 }
 
 async function killMixer() {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   try {
     const clock = await chromium.join(node, ROOM, "clock", { publish: ["microphone"] });
     await publishClock(clock);
@@ -164,7 +164,7 @@ class Nginx {
 }
 
 async function killTarget() {
-  const [node, nginx] = [await StoaNode.start(), await Nginx.start()];
+  const [node, nginx] = [await StoaNode.start({ dev: true }), await Nginx.start()];
   try {
     const clock = await chromium.join(node, ROOM, "clock", { publish: ["microphone"] });
     await publishClock(clock);

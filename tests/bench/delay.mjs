@@ -15,7 +15,7 @@ const PICTURES = Number(process.argv[2] ?? 300);
 /** Players begin with what is there already and catch up; that is over after so many seconds of stream. */
 const CATCH_UP_S = 12;
 
-const node = await StoaNode.start();
+const node = await StoaNode.start({ dev: true });
 const chromium = await Browser.chromium();
 try {
   await publishClock(await chromium.join(node, ROOM, "clock", { publish: ["microphone"] }));

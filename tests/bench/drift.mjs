@@ -20,7 +20,7 @@ const LATE_MS = 200;
 const LATE_FOR_MS = 6_000;
 const run = promisify(execFile);
 
-const node = await StoaNode.start();
+const node = await StoaNode.start({ dev: true });
 const chromium = await Browser.chromium();
 try {
   const person = await chromium.join(node, ROOM, "clapper");

@@ -56,7 +56,7 @@ const later = (thing) => {
 const sum = (/** @type {number[]} */ numbers) => numbers.reduce((a, b) => a + b, 0);
 const longestPause = (/** @type {Viewer[]} */ viewers) => `${(Math.max(...viewers.map(({ pauseMs }) => pauseMs)) / 1000).toFixed(2)} s`;
 const kbpsOf = (/** @type {import("./edges/clip.mjs").Clip} */ { frames, fps }) => (Buffer.concat(frames).length * 8 * fps) / frames.length / 1000;
-const edgeOf = async (/** @type {Server[]} */ upstreams) => later(await startEdge(upstreams, { dev: false }));
+const edgeOf = async (/** @type {Server[]} */ upstreams) => later(await startEdge(upstreams));
 const printRow = (/** @type {Array<string | number>} */ ...cells) => console.log(`| ${cells.join(" | ")} |`);
 
 /** @param {...string} titles */

@@ -57,7 +57,7 @@ const usage = async (node, cpuBefore = 0) => `${((await node.cpu()) - cpuBefore)
 /** @type {(data: string, env?: Record<string, string>) => Promise<StoaNode>} */
 function start(data, env = {}) {
   mkdirSync(data, { recursive: true });
-  return StoaNode.start({ config: CONFIG, data, env, startsWithinMs: WITHIN_MS });
+  return StoaNode.start({ dev: true, config: CONFIG, data, env, startsWithinMs: WITHIN_MS });
 }
 
 /** @type {(node: StoaNode) => Promise<boolean>} */

@@ -51,7 +51,7 @@ class Neighbour {
   }
 }
 
-const node = await StoaNode.start({ config: CONFIG });
+const node = await StoaNode.start({ dev: true, config: CONFIG });
 const backend = { token: backendToken() };
 const neighbour = await Neighbour.begin(node);
 

@@ -9,7 +9,7 @@ import { StoaNode } from "../harness/node.mjs";
 /** The default of `durationMin`, where it is not 2 s. */
 const MUST_LAST = { NoVoice: 5, FrozenScreen: 5, LowVoice: 5, BlackWhiteEdge: 8, AudioClipping: 1, AudioOutOfPhase: 5, LowLighting: 3, HighLighting: 3 };
 
-const [path, node] = [await faultyFilm("faulty.flv"), await StoaNode.start()];
+const [path, node] = [await faultyFilm("faulty.flv"), await StoaNode.start({ dev: true })];
 const library = new LibraryClient(node);
 await library.ask("POST", "/v1/streams/faulty/tasks", { inspect: { template: 10 } });
 const began = performance.now();

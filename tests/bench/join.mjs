@@ -35,7 +35,7 @@ const chromium = await Browser.chromium();
 try {
   const programs = options.programs.split(",");
   for (const program of programs) {
-    const node = await StoaNode.start({ program: resolve(program) });
+    const node = await StoaNode.start({ dev: true, program: resolve(program) });
     servers.push({ name: programs.length > 1 ? program : "Stoa", ws: node.ws, end: () => node.stop() });
   }
   if (options["livekit-server"]) {

@@ -13,7 +13,7 @@ async function milliseconds(work) {
   return performance.now() - start;
 }
 
-const node = await StoaNode.start({ env: UNTHROTTLED });
+const node = await StoaNode.start({ dev: true, env: UNTHROTTLED });
 try {
   const library = importer(node);
   console.log(`${ASSETS} assets created in ${((await milliseconds(() => fill(library, ASSETS))) / 1_000).toFixed(1)} s`);

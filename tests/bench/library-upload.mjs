@@ -24,7 +24,7 @@ const plain = await seconds(async () => {
 });
 await rm(`${path}.copy`);
 
-const node = await StoaNode.start({ env: EAGER });
+const node = await StoaNode.start({ dev: true, env: EAGER });
 try {
   const [library, idle] = [new IngestClient(node), await node.cpu()];
   let id;

@@ -60,7 +60,7 @@ writeFileSync(options.keep, JSON.stringify([...kept.values()], undefined, 1));
 if (options.plot) writeFileSync(options.plot, plot([...kept.values()], USUAL));
 
 async function measure(kind) {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   const browser = await Browser[kind]();
   try {
     const columns = "pictures a second | frozen % | freezes | width | concealed %";

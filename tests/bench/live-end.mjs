@@ -11,7 +11,7 @@ const ROUNDS = 3;
 
 const rate = ["-b:v", "-maxrate", "-bufsize"].flatMap((option) => [option, `${KBPS}k`]);
 const source = await film("live.mp4", { seconds: 2, video: "testsrc2=s=1280x720:r=25,noise=alls=30:allf=t", more: rate });
-const node = await StoaNode.start({ env: { ...EAGER, STOA_LIBRARY__RECORDINGS__ENABLED: "true", STOA_LIVE__PUSH__OPEN: "true" } });
+const node = await StoaNode.start({ dev: true, env: { ...EAGER, STOA_LIBRARY__RECORDINGS__ENABLED: "true", STOA_LIVE__PUSH__OPEN: "true" } });
 try {
   const [library, recorder] = [new LibraryClient(node), new LibraryClient(node, await token({ roomRecord: true }, { identity: "recorder" }))];
   /** Follows the last URI of each playlist, down to a segment. */

@@ -10,7 +10,7 @@ import { measuredTime } from "../harness/wait.mjs";
 const SECONDS = Number(process.argv[2] ?? 40);
 const PAUSE_MS = 4_000;
 
-const [node, site] = await Promise.all([StoaNode.start({ env: EAGER }), Site.start()]);
+const [node, site] = await Promise.all([StoaNode.start({ dev: true, env: EAGER }), Site.start()]);
 try {
   const library = new LibraryClient(node);
   const { id } = await library.ask("POST", "/v1/pages", { url: `${site.url}/clock`, manualStart: true, maxDuration: SECONDS });

@@ -16,7 +16,7 @@ const services = await PushServices.start();
 const members = Array.from({ length: MEMBERS - 1 }, (_, number) => `m${number}`);
 
 async function prepare(devices) {
-  const node = await StoaNode.start({ config: CONFIG, env: services.env });
+  const node = await StoaNode.start({ dev: true, config: CONFIG, env: services.env });
   await enrollAll(node, ["ada", ...members]);
   const group = await importGroup(node, "everybody", "ada", members);
   const away = Array.from({ length: devices }, (_, number) => members[Math.floor((number * members.length) / devices)]);

@@ -51,7 +51,7 @@ async function byTask(node, asset) {
 
 const input = await film("input.mp4", { seconds: Number(values.seconds), size: "1920x1080" });
 // At the idle priority the task would wait for the plain command.
-const node = await StoaNode.start({ env: EAGER });
+const node = await StoaNode.start({ dev: true, env: EAGER });
 try {
   const { id } = await new LibraryClient(node).upload(input);
   const rested = cpu(node.pid).own;

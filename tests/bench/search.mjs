@@ -203,7 +203,7 @@ for (const part of parts) {
   const nodes = [];
   try {
     await PARTS[part](async (config = "") => {
-      nodes.push(await StoaNode.start({ config: CONFIG + config }));
+      nodes.push(await StoaNode.start({ dev: true, config: CONFIG + config }));
       return nodes.at(-1);
     });
   } finally {

@@ -27,7 +27,7 @@ async function cost(node, request) {
 }
 
 for (const [cacheMib, schemes] of [[0, ["clear", "aes128", "cenc", "cbcs"]], [512, ["cbcs"]]]) {
-  const node = await StoaNode.start({ env: { ...EAGER, STOA_LIBRARY__PLAY__SEGMENT_CACHE_MIB: `${cacheMib}` } });
+  const node = await StoaNode.start({ dev: true, env: { ...EAGER, STOA_LIBRARY__PLAY__SEGMENT_CACHE_MIB: `${cacheMib}` } });
   try {
     const library = new LibraryClient(node);
     const { id } = await library.upload(long);

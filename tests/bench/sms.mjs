@@ -15,7 +15,7 @@ const users = Array.from({ length: Number(values.numbers) }, (_, index) => `user
 const number = (index, isKnown) => `+49151${`${index}`.padStart(4, "0")}000${Number(isKnown)}`;
 const median = (times) => times.toSorted((a, b) => a - b)[times.length >> 1];
 
-const node = await StoaNode.start({ config: "behind_proxy = true\nsms.daily_budget = 1000000" });
+const node = await StoaNode.start({ dev: true, config: "behind_proxy = true\nsms.daily_budget = 1000000" });
 try {
   for (const [index, user] of users.entries()) {
     await enroll(node, [user]);

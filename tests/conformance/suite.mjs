@@ -26,7 +26,7 @@ export async function loadClient(name) {
 /** A node with stand-ins for the push services: `{node, stop}`. */
 export async function startServer() {
   const pushServices = await PushServices.start();
-  const node = await StoaNode.start({ config: NODE_CONFIG, env: pushServices.env });
+  const node = await StoaNode.start({ dev: true, config: NODE_CONFIG, env: pushServices.env });
 
   async function stop() {
     await node.stop();

@@ -34,7 +34,7 @@ function served(nodes, pebble, old) {
 
 async function startNode(pebble, later, more = () => ({})) {
   const env = await pebble.environment();
-  const node = await StoaNode.start({ config: domains(DOMAIN), env: { ...env, ...more(env) } });
+  const node = await StoaNode.start({ dev: true, config: domains(DOMAIN), env: { ...env, ...more(env) } });
   later({ log: node.log, close: () => node.stop() });
   pebble.route = (kind) => portOf(node, kind);
   return node;
@@ -90,8 +90,8 @@ scenario("three nodes place one order although the orderer is killed halfway, an
 
   const certificates = join(cluster.dir, "certificates");
   await stoa("cluster", "init", "--out", certificates, "--nodes", "4");
-  const config = `bind = "127.0.0.1"\n[cluster]\nnode = 4\njoin = true\ncertificates = "${certificates}/node-4"\n`;
-  cluster.nodes.set(4, await StoaNode.start({ dev: false, ready: false, config, env: { ...orderer.env, ...(await pebble.environment()) } }));
+  const config = `[cluster]\nnode = 4\njoin = true\ncertificates = "${certificates}/node-4"\n`;
+  cluster.nodes.set(4, await StoaNode.start({ ready: false, config, env: { ...orderer.env, ...(await pebble.environment()) } }));
   await cluster.add(4);
   await served(cluster.all, pebble, first);
   assert.deepEqual(pebble.counts, { accounts: 1, orders: 2, certificates: 2 });

@@ -16,7 +16,7 @@ test("the manual's cargo install gives a program with its pages and its commit",
   const program = join(root, "bin/stoa");
   const version = await output(program, ["--version"]);
   assert.ok(version.startsWith(`stoa ${VERSION} (${commit.slice(0, 7)}`), version);
-  const node = await StoaNode.start({ program });
+  const node = await StoaNode.start({ dev: true, program });
   t.after(() => node.stop());
   const paths = (await git("ls-tree", "-r", "--name-only", `${commit}:gateway/pages`)).split("\n");
   assert.ok(paths.includes("index.html"));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { RoomServiceClient, DataPacket_Kind } from "livekit-server-sdk";
 
-import { KEY, ROOT, SECRET } from "../harness/node.mjs";
+import { KEY, ROOT, SDK_ENV, SECRET } from "../harness/node.mjs";
 import { PYTHON, PythonParticipant } from "../harness/puppet.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { joinToken, token } from "../harness/token.mjs";
@@ -79,7 +79,7 @@ extended("the Python server SDK drives every call of the room service", shared, 
   later(await PythonParticipant.join(shared.node, room, "py", { publish: ["microphone"] }));
   const sid = await until("the track to be listed", () => track(room));
   const script = join(ROOT, "tests/python/server_api.py");
-  const done = spawnSync(PYTHON, [script, shared.node.http, room, "py", sid], { encoding: "utf8", timeout: 60_000 });
+  const done = spawnSync(PYTHON, [script, shared.node.http, room, "py", sid], { encoding: "utf8", env: SDK_ENV, timeout: 60_000 });
   assert.equal(done.status, 0, done.stderr + done.stdout);
 });
 
@@ -119,7 +119,7 @@ scenario("webhooks come in order and both public receivers verify them", shared,
   assert.ok(joined.id && joined.createdAt > 0n);
   assert.equal(webhooks.raw[0].type, "application/webhook+json");
   const input = webhooks.raw.map((hook) => JSON.stringify(hook)).join("\n");
-  const done = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", input });
+  const done = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", env: SDK_ENV, input });
   assert.equal(done.status, 0, done.stderr);
   assert.equal(JSON.parse(done.stdout).length, webhooks.raw.length);
 });

@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { chatToken, rest } from "../harness/chat.mjs";
+import { enterConsole } from "../harness/console.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -13,7 +14,7 @@ const PREFIX = "/campus";
 const NAME = '</title><b>"School" & Co';
 const LOGO = '<svg xmlns="http://www.w3.org/2000/svg" width="60" height="30"><rect width="60" height="30" rx="8" fill="#c0f"/></svg>';
 
-const shared = stage({ node: { config: `path_prefix = "${PREFIX}"` }, chromium: true });
+const shared = stage({ node: { env: { STOA_LIVE__PLAY__OPEN: "true" }, config: `path_prefix = "${PREFIX}"` }, chromium: true });
 const url = (path) => shared.node.http + PREFIX + path;
 
 /** Gives the node this section `[brand]`, and returns its answer to the reload. */
@@ -42,6 +43,7 @@ scenario("every page has the operator's name as text, the logo, and a colour tha
 
   for (const path of ["/watch/show", "/#messages", "/console", "/"]) {
     await page.goto(url(path));
+    if (path === "/console") await enterConsole(page);
     await until(`the logo on ${path}`, () => page.$eval("img.logo", (logo) => logo.naturalWidth === 60));
     assert.ok((await page.title()).endsWith(NAME), `${path} is called ${await page.title()}`);
     assert.equal(await page.$eval("link[rel=icon]", async ({ href }) => (await fetch(href)).text()), LOGO);

@@ -10,9 +10,10 @@ import { assertAccessible } from "../harness/accessibility.mjs";
 import { finding, latestCall, operatorToken, readHistory, textOf } from "../harness/call-history.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
+import { openConsole } from "../harness/console.mjs";
 import { detour, relayed } from "../harness/links/shaper.mjs";
 import { KEY, ROOT, SECRET, StoaNode } from "../harness/node.mjs";
-import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { adminToken, joinToken, token } from "../harness/token.mjs";
 import { rests, until } from "../harness/wait.mjs";
@@ -53,7 +54,7 @@ async function checkLook(page, name) {
 
 /** Finds a call and opens the pupil's charts, by keyboard. */
 async function lookInConsole(room, later) {
-  const page = await shared.chromium.open(`${shared.node.http}/console#history`);
+  const page = await openConsole(shared.chromium, shared.node, "#history");
   later({ page, identity: "operator", close: () => page.close() });
   await page.waitForSelector(".calls tbody a");
   await checkLook(page, "calls");
@@ -173,7 +174,7 @@ scenario("calls are found page by page by those who may, outlast a restart, and 
   await until("the history to be deleted", async () => (await rooms("")) === undefined);
 });
 
-extended("a node's death is the reason for those who come back at once and for those who never do", {}, async ({ room, later }) => {
+scenario("a node's death is the reason for those who come back at once and for those who never do", {}, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ env: { STOA_TIMEOUTS__NODE_LOST_S: "5" } })));
   const leader = await cluster.leader();
   const [other, third] = cluster.all.filter((node) => node !== cluster.nodes.get(leader));

@@ -11,7 +11,7 @@ import { Puppet } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ node: { config: "timeouts.offline_s = 1" } });
+const shared = stage({ node: { config: "chat.sign_up = true\ntimeouts.offline_s = 1" } });
 const count = (n, make) => Array.from({ length: n }, (_, index) => make(index));
 const seqs = (messages) => messages.map(({ seq }) => Number(seq));
 const dense = (n) => count(n, (index) => index + 1);
@@ -257,7 +257,7 @@ scenario("a message that is sent again with its cmid is one message", shared, as
 });
 
 scenario("what was acknowledged is there after a node is killed while users write", { get node() { return undefined; } }, async ({ room, later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ config: "chat.sign_up = true" });
   later({ close: () => node.stop(), log: node.log });
   const names = people(room, "ana", "ben", "cat");
   const crowd = await online(later, names, { node, auto: true });

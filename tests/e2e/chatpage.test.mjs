@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { Person } from "../harness/messages-page.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ node: { config: "timeouts.offline_s = 2" }, chromium: true });
+const shared = stage({ node: { config: "chat.sign_up = true\ntimeouts.offline_s = 2" }, chromium: true });
 const PICTURE = join(ROOT, "docs/images/call.png");
 const PHONE = { width: 360, height: 740 };
 
@@ -329,7 +330,7 @@ extended("one's last message is changed with the keyboard alone", shared, async 
 
 extended("who comes late into a call reads what was said before, and nothing stands there twice", shared, async ({ later, room }) => {
   const joins = async (name) => {
-    const page = await shared.chromium.open(`${shared.node.http}/?room=${room}&name=${name}&join=1&camera=0&mic=0`);
+    const page = await shared.chromium.open(shared.node.http + (await callPath(room, name, "&join=1&camera=0&mic=0")));
     const person = new Person(name, page);
     later({ page, identity: name, close: () => page.close() });
     await person.press("Chat");
@@ -346,7 +347,7 @@ extended("who comes late into a call reads what was said before, and nothing sta
   await ben.say("gladly");
   await until("ana to read it", async () => (await lines(ana)).includes("gladly"));
   const all = ["good morning", "shall we begin?", "yes", "yes", "gladly"];
-  const late = new Person("Cleo", await shared.chromium.open(`${shared.node.http}/?room=${room}&name=Cleo&join=1&camera=0&mic=0`));
+  const late = new Person("Cleo", await shared.chromium.open(shared.node.http + (await callPath(room, "Cleo", "&join=1&camera=0&mic=0"))));
   later({ page: late.page, identity: "Cleo", close: () => late.page.close() });
   await late.press("Chat");
   await until("cleo to read all", async () => (await lines(late)).length === all.length);

@@ -7,13 +7,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
-import { STOA, StoaNode } from "../harness/node.mjs";
+import { STOA, StoaNode, WITH_KEY } from "../harness/node.mjs";
 import { freeBase } from "../harness/ports.mjs";
 import { WITHIN_MS } from "../harness/wait.mjs";
 
 const cwd = mkdtempSync(join(tmpdir(), "stoa-check-"));
 after(() => rmSync(cwd, { recursive: true }));
-const stoa = (...args) => spawnSync(STOA, args, { cwd, encoding: "utf8", timeout: WITHIN_MS });
+const env = { ...process.env, ...WITH_KEY, STOA_BIND: "127.0.0.1" };
+const stoa = (...args) => spawnSync(STOA, args, { cwd, env, encoding: "utf8", timeout: WITHIN_MS });
 
 test("what cannot work is refused before a node starts", async () => {
   const base = await freeBase();
@@ -49,7 +50,7 @@ test("what cannot work is refused before a node starts", async () => {
     ['cluster.certificates = "foreign-node.key"', /are not those of node 1/],
     ['data = "of-2"\ncluster.node = 1', /holds the data of node 2/],
   ]) {
-    writeFileSync(join(cwd, "stoa.toml"), `keys.a = "${"k".repeat(32)}"\nbind = "127.0.0.1"\nport_base = ${base}\n${text}`);
+    writeFileSync(join(cwd, "stoa.toml"), `port_base = ${base}\n${text}`);
     for (const [command, status] of [["check", 78], ["serve", 1]]) {
       const ended = stoa(command, "--config", "stoa.toml");
       assert.match(ended.stderr, cause);
@@ -67,14 +68,14 @@ test("what spoils only a part of the node is refused by check, and is a warning 
   ];
   for (const [text, cause] of defects) {
     writeFileSync(join(cwd, "stoa.toml"), text);
-    const ended = stoa("check", "--dev", "--config", "stoa.toml");
+    const ended = stoa("check", "--config", "stoa.toml");
     assert.match(ended.stderr, cause);
     assert.equal(ended.status, 78, text);
   }
 
   const node = await StoaNode.start({ config: defects.map(([text]) => text).join("\n") });
   t.after(() => node.stop());
-  const { stdout } = stoa("cluster", "status", "--dev", "--url", node.http);
+  const { stdout } = stoa("cluster", "status", "--url", node.http);
   for (const [, cause] of defects) assert.match(stdout, cause);
 });
 

@@ -14,7 +14,7 @@ import { FakeClock } from "../harness/clock.mjs";
 import { EAGER, LibraryClient, film, scratch } from "../harness/library.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
-import { admin, approve, reaches, requestCode, send, smsSection } from "../harness/sms.mjs";
+import { SMS_SECRET, admin, approve, reaches, requestCode, send, smsSection } from "../harness/sms.mjs";
 import { startSmsc } from "../harness/sms/smsc.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -37,9 +37,10 @@ const shared = stage({
     [clock, smsc, shared.video] = await Promise.all([FakeClock.make(), startSmsc(), film("clip.mp4", { seconds: 1, size: "96x54" })]);
     await Promise.all([mkdir(join(FOLDER, "in"), { recursive: true }), once(pushService.listen(0, "127.0.0.1"), "listening")]);
     const config = `
+      chat.sign_up = true
       push = { delay_ms = 100, webhook.url = "http://127.0.0.1:${pushService.address().port}" }
       library.sources = { settle_s = 1, folders = [{ name = "drop", path = "${FOLDER}" }] }
-      ${smsSection({ countries: ["DE"], codes: { resend_after_s: 1 }, carriers: [smsc.carrier("only")] })}`;
+      ${smsSection({ secret: SMS_SECRET, countries: ["DE"], codes: { resend_after_s: 1 }, carriers: [smsc.carrier("only")] })}`;
     return { config, env: { ...EAGER, ...clock.env } };
   },
 });

@@ -11,7 +11,7 @@ import { DataPacket_Kind, IngressClient, IngressInput, RoomServiceClient } from 
 
 import { backendToken, Chatter, enroll, ok, rest } from "../harness/chat.mjs";
 import { Cluster, stoa } from "../harness/cluster.mjs";
-import { KEY, SECRET, STOA, StoaNode } from "../harness/node.mjs";
+import { KEY, SECRET, STOA, StoaNode, WITH_KEY } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { rests, until } from "../harness/wait.mjs";
@@ -205,7 +205,7 @@ extended("a follower that lags knows the rooms, ingresses and logins that the le
   }
 });
 
-extended("those whom a killed node carried leave every roster, and the others hear of it", shared, async ({ room, later }) => {
+scenario("those whom a killed node carried leave every roster, and the others hear of it", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ env: { STOA_TIMEOUTS__NODE_LOST_S: "2" } })));
   const [one, two, three] = cluster.all;
   const api = (node) => new RoomServiceClient(node.http, KEY, SECRET);
@@ -220,7 +220,7 @@ extended("those whom a killed node carried leave every roster, and the others he
 });
 
 extended("a follower that lost its leader and the majority is alive, not ready, and says that nobody leads", {}, async ({ later }) => {
-  const cluster = later(await Cluster.start(3));
+  const cluster = later(await Cluster.start(3, () => ({ env: { STOA_KEYS__WEAK: "changeme" } })));
   const leader = await cluster.leader();
   const one = cluster.all.find((node) => node !== cluster.nodes.get(leader));
   const others = cluster.all.filter((node) => node !== one);
@@ -233,7 +233,7 @@ extended("a follower that lost its leader and the majority is alive, not ready, 
   await until("the node not to be ready", async () => (await status("/readyz")) === 503);
   assert.equal(await status("/healthz"), 200);
   assert.match(await cluster.status(one), /nobody leads/);
-  assert.match(await cluster.status(one), /warning: The secret of API key "devkey" is in many examples/);
+  assert.match(await cluster.status(one), /warning: The secret of API key "weak" is in many examples/);
   assert.equal(await figure("stoa_cluster_has_leader"), 0);
   await until("the log to say so", () => one.log.some((line) => line.includes("no leader with a majority")));
   // What it knew before a restart says nothing of now.
@@ -298,14 +298,13 @@ scenario("a leader that is told to stop hands over first, a node is taken out, a
 });
 
 scenario("a node by itself becomes the first of a cluster, and one that is taken out is told to stop", {}, async ({ later }) => {
-  const env = { STOA_KEYS: `${KEY}: ${SECRET}` };
   const start = async (options) => {
-    const node = await StoaNode.start({ dev: false, env, ...options });
+    const node = await StoaNode.start(options);
     later({ close: () => node.stop() });
     return node;
   };
   const status = (node) => stoa("cluster", "status", "--url", node.http);
-  const general = ['bind = "127.0.0.1"', "drain_s = 0", "[chat]", "sign_up = true"];
+  const general = ["drain_s = 0", "[chat]", "sign_up = true"];
   const first = await start({ config: general.join("\n") });
   const ada = (await person(first, "ada")).accessToken;
   const certificates = join(first.data, "certificates");
@@ -343,7 +342,7 @@ scenario("who operates a cluster is told in words what is wrong, and what a new 
   assert.match(await told("restore", file, "--data", join(node.data, "data")), /is not empty/);
   assert.match(await stoa("cluster", "status", "--url", node.http), /leads/);
   // An address where nobody is: the command says so while it waits, and is told a better one.
-  const waiting = spawn(STOA, ["cluster", "add", "--url", node.http, "--node", "2", "--address", "127.0.0.1:1"], { env: { ...process.env, STOA_KEYS: `${KEY}: ${SECRET}` } });
+  const waiting = spawn(STOA, ["cluster", "add", "--url", node.http, "--node", "2", "--address", "127.0.0.1:1"], { env: { ...process.env, ...WITH_KEY } });
   later({ close: async () => waiting.kill() });
   let said = "";
   waiting.stderr.setEncoding("utf8").on("data", (text) => (said += text));
@@ -351,16 +350,16 @@ scenario("who operates a cluster is told in words what is wrong, and what a new 
 });
 
 scenario("a backup of a running node becomes a node of its own with everything in it", {}, async ({ later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ config: "chat.sign_up = true" });
   later({ close: () => node.stop() });
   const ada = await person(node, "ada");
   await person(node, "bob");
   const body = { user: "bob", cmid: randomBytes(16).toString("base64"), content: { text: { text: "ada 0" } } };
   await ask(node, "POST", "/v1/messages", { token: ada.accessToken, body });
   const file = join(node.data, "backup.stoa");
-  await stoa("backup", "--dev", "--url", node.http, file);
+  await stoa("backup", "--url", node.http, file);
   await ask(node, "POST", "/v1/messages", { token: ada.accessToken, body: { ...body, cmid: randomBytes(16).toString("base64") } });
-  await stoa("restore", "--dev", file, "--data", join(node.data, "restored"));
+  await stoa("restore", file, "--data", join(node.data, "restored"));
   await node.end("SIGTERM");
   node.args[node.args.indexOf("--data") + 1] = join(node.data, "restored");
   await node.spawn();

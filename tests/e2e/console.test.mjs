@@ -267,7 +267,7 @@ extended("the overview shows a call's people, loss and delay, and a reconnect", 
   later({ log: node.log, close: () => node.stop() });
   const teacher = later(await shared.chromium.join(node, room, "teacher", { publish: ["microphone"] }));
   later(await shared.chromium.join(node, room, "pupil-1"));
-  const operator = await Operator.at(node, later);
+  const operator = await Operator.enters(node, later);
   await operator.page.bringToFront();
   await teacher.run(() => window.room.simulateScenario("signal-reconnect"));
 
@@ -329,11 +329,11 @@ extended("an operator removes a member from a group and dismisses it", shared, a
 });
 
 extended("every tab is accessible, and fits a desk by day and a phone by night from right to left", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ config: "chat.sign_up = true" });
   later({ log: node.log, close: () => node.stop() });
   await signUp(node, "teacher");
   await new LibraryClient(node).upload(await film("lesson.mp4", { seconds: 1, size: "160x120" }));
-  const operator = await Operator.at(node, later);
+  const operator = await Operator.enters(node, later);
 
   for (const [language, width, value] of [["en", 1280, "light"], ["ar", 390, "dark"]]) {
     await operator.page.setViewport({ width, height: 800 });
@@ -352,7 +352,7 @@ extended("every tab is accessible, and fits a desk by day and a phone by night f
 });
 
 extended("a node started with --dev opens the console by itself", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   later({ log: node.log, close: () => node.stop() });
   const operator = await Operator.at(node, later);
   await operator.reads("1 of 1", ".sums");
@@ -407,8 +407,8 @@ extended("an operator forwards a stream, sees its viewers on all nodes and edges
   await operator.page.click(".stream > a");
   await operator.rowReads(room, "Live", "live");
   assert.doesNotMatch(await operator.text(), /Edges/);
-  const upper = later(await startEdge([second], { dev: false, name: "upper" }));
-  const lower = later(await startEdge([upper], { dev: false, name: "<b>lower</b>" }));
+  const upper = later(await startEdge([second], { name: "upper" }));
+  const lower = later(await startEdge([upper], { name: "<b>lower</b>" }));
   later(await viewer(lower, room));
   await until("the tree of edges", async () => {
     const table = await operator.text("table[aria-label=Edges]");
@@ -471,7 +471,7 @@ extended("an operator gives a stream a backup and a slate, reads its history, an
   operator.assertSound();
 });
 
-extended("when the leader is killed, the console of that very node says so and shows who leads now", shared, async ({ later }) => {
+scenario("when the leader is killed, the console of that very node says so and shows who leads now", shared, async ({ later }) => {
   const first = await cluster.leader();
   const node = cluster.nodes.get(first);
   const operator = await Operator.enters(node, later);

@@ -147,7 +147,7 @@ const pointAndScan = (browser) =>
     void scan.subscribe().pipeTo(new WritableStream({ write: () => void window.scans++ }));
   }, SMALL_BYTES);
 
-extended("data tracks go on after a resume, and at another node when theirs is killed", shared, async ({ room, later }) => {
+scenario("data tracks go on after a resume, and at another node when theirs is killed", shared, async ({ room, later }) => {
   const [first, second, third] = cluster.all;
   const chromium = later(await Browser.lightChromium());
   const witness = later(await Client.join(third, room, "witness"));

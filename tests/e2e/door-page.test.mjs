@@ -12,7 +12,7 @@ import { KEY, ROOT, SECRET, StoaNode } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true, node: { dev: false, config: `bind = "127.0.0.1"\nkeys = { ${KEY} = "${SECRET}" }` } });
+const shared = stage({ chromium: true });
 
 const PHONE = { width: 390, height: 780 };
 const DESKTOP = { width: 1280, height: 800 };
@@ -195,7 +195,7 @@ extended("the pages say that one was denied, that the room is full or closed, an
 });
 
 extended("with --dev only whoever opened the room is its host, also after a reload", shared, async ({ room, later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   later({ close: () => node.stop() });
   const isHost = ({ page }) => page.evaluate(async (room) => {
     const headers = { authorization: `Bearer ${window.stoa.room.engine.token}` };

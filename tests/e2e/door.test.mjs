@@ -1,4 +1,4 @@
-// Invite links, the lock, the waiting room and breakout rooms, as the server enforces them without `--dev`.
+// Invite links, the lock, the waiting room and breakout rooms, as the server enforces them.
 
 import { strict as assert } from "node:assert";
 
@@ -17,10 +17,7 @@ import { Webhooks } from "../harness/webhook.mjs";
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    const config = `bind = "127.0.0.1"
-      keys = { ${KEY} = "${SECRET}" }
-      webhook = { urls = ["${shared.webhooks.url}"], api_key = "${KEY}" }`;
-    return { dev: false, config };
+    return { config: `webhook = { urls = ["${shared.webhooks.url}"], api_key = "${KEY}" }` };
   },
 });
 

@@ -10,7 +10,7 @@ import { ROOT } from "../harness/node.mjs";
 import { PYTHON } from "../harness/puppet.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 
-const shared = stage({ node: { env: EAGER } });
+const shared = stage({ node: { config: "chat.sign_up = true", env: EAGER } });
 const PACKAGES = join(ROOT, "tests/node_modules");
 
 /** The generator's settings that the manual gives. */

@@ -97,7 +97,7 @@ scenario("a cluster refuses new commands until every node is upgraded and the le
 });
 
 scenario("a single node is held before its upgrade, and keeps a backup when it is released", {}, async ({ later }) => {
-  const node = await single(later, { env: OLD });
+  const node = await single(later, { env: { ...OLD, STOA_CLUSTER__LEVEL_AFTER_H: "0" } });
   await assert.rejects(stoa("cluster", "level", "hold", "--data", join(node.data, "typo")), /No such file/);
   await stoa("cluster", "level", "hold", "--data", join(node.data, "data"));
   await upgrade(node);

@@ -13,7 +13,7 @@ import { until } from "../harness/wait.mjs";
 const METADATA_BYTES_MAX = 512 * 1024;
 const FAILED_LOGINS = 3;
 
-const config = `behind_proxy = true\n[chat.limits]\nfailed_logins_per_minute = ${FAILED_LOGINS}\nrest_per_second = 2\n`;
+const config = `behind_proxy = true\nchat.sign_up = true\n[chat.limits]\nfailed_logins_per_minute = ${FAILED_LOGINS}\nrest_per_second = 2\n`;
 const shared = stage({ node: { config } });
 const times = (count, work) => Promise.all(Array.from({ length: count }, (_, number) => work(number)));
 const from = (address) => ({ "x-forwarded-for": address });

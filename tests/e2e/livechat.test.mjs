@@ -9,7 +9,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { backendToken, Chatter, ChatError, enroll, ok, rest, text, words } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
-import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -161,7 +161,7 @@ const killed = (which) => async ({ room, later }) => {
   assert.deepEqual([...ana.faults, ...ben.faults, ...back.faults], []);
 };
 scenario("a killed holder's room goes on within seconds under a new epoch, and its users are offline", shared, killed("another"));
-extended("so does the room of a killed leader", shared, killed("leader"));
+scenario("so does the room of a killed leader", shared, killed("leader"));
 
 scenario("a token of a call lets its person into the call's live chat, and nowhere else", shared, async ({ room, later }) => {
   const node = shared.cluster.nodes.get(2);

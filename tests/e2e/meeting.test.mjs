@@ -5,13 +5,14 @@ import { before } from "node:test";
 
 import { Attendee, PHONE } from "../harness/attendee.mjs";
 import { Browser, voice } from "../harness/browser.mjs";
+import { OWN_ADDRESS } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { soundServer } from "../harness/sound-server.mjs";
 import { token } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 import { goLive, mixOf } from "./live/kit/egress.mjs";
 
-const shared = stage();
+const shared = stage({ node: { env: { ...OWN_ADDRESS, STOA_LIVE__PLAY__OPEN: "true" } } });
 before(async () => {
   shared.chromium = await Browser.lightChromium(["--use-fake-device-for-media-stream=fps=3,device-count=2", `--use-file-for-fake-audio-capture=${voice({ glides: true })}`]);
 });

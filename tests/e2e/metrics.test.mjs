@@ -6,11 +6,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Cluster } from "../harness/cluster.mjs";
-import { startEdge } from "../harness/edge.mjs";
+import { EDGE_KEY, startEdge } from "../harness/edge.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 
-const shared = stage();
+const shared = stage({ node: { env: { STOA_LIVE__EDGE_KEYS: EDGE_KEY } } });
 
 const read = (path) => readFile(join(ROOT, path), "utf8");
 const scrape = async (node) => (await fetch(`${node.http}/metrics`)).text();

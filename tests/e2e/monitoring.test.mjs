@@ -60,7 +60,7 @@ extended("every panel has data from three nodes and an edge, and a lost node is 
   const env = { STOA_LOG__JSON: "true", STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_LIVE__EDGE_KEYS: EDGE_KEY };
   const cluster = later(await Cluster.start(3, () => ({ env })));
   const [first, second, third] = cluster.all;
-  const edge = later(await startEdge([third], { dev: false }));
+  const edge = later(await startEdge([third]));
   const query = await prometheus(cluster, edge, later);
   await until("four scrapes", async () => (await query("up == 1")).length === 4);
   const ana = later(await PythonParticipant.join(first, room, "ana", { publish: ["microphone"] }));

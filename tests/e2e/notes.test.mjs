@@ -3,6 +3,7 @@
 import { strict as assert } from "node:assert";
 
 import { ok, rest } from "../harness/chat.mjs";
+import { openConsole } from "../harness/console.mjs";
 import { KEY } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { adminToken, joinToken } from "../harness/token.mjs";
@@ -43,7 +44,7 @@ scenario("a pinned note reaches the call and the back end, survives a crash, and
   await node.killAndStartAgain();
   assert.deepEqual(await ok(node, "GET", notes, { token: member }), { notes: [note] });
 
-  const page = later(await chromium.open(`${node.http}/console`));
+  const page = later(await openConsole(chromium, node));
   const row = 'table[aria-label="Pinned notes"] tr[data-key="agenda"]';
   await page.locator("nav ::-p-text(Rooms)").click();
   await page.locator(`button[aria-label="Open ${room}"]`).click();

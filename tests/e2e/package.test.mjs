@@ -5,7 +5,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { ROOT, STOA, StoaNode } from "../harness/node.mjs";
+import { ROOT, STOA, StoaNode, WITH_KEY } from "../harness/node.mjs";
 import { output, packaged, scratch, VERSION } from "../harness/package.mjs";
 import { extended } from "../harness/scenario.mjs";
 
@@ -25,7 +25,7 @@ extended("packages are reproducible, and agree on the version with program, API,
   const program = join(root, "usr/bin/stoa");
   const node = await StoaNode.start({ program });
   later({ close: () => node.stop() });
-  const token = await output(program, ["token", "--dev", "--identity", "me", "--grants", "nodes"]);
+  const token = await output(program, ["token", "--identity", "me", "--grants", "nodes"], { env: WITH_KEY });
   const get = (path) => fetch(`${node.http}${path}`, { headers: { authorization: `Bearer ${token}` } });
   const versions = {
     program: (await output(program, ["--version"])).split(" ")[1],

@@ -4,6 +4,7 @@ import { strict as assert } from "node:assert";
 import { readFile } from "node:fs/promises";
 
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
@@ -18,7 +19,7 @@ const pictures = (page) =>
     })));
 
 async function tab(room, name, later) {
-  const page = await shared.chromium.open(`${shared.node.http}/?room=${room}&name=${name}&join=1`);
+  const page = await shared.chromium.open(shared.node.http + (await callPath(room, name, "&join=1")));
   later({ page, identity: name, close: () => page.close() });
   return page;
 }
@@ -49,11 +50,11 @@ scenario("two tabs of the demo page see each other and chat", shared, async ({ r
 
 extended("the demo page fits a phone before and in a call", shared, async ({ room, later }) => {
   const phone = { width: 360, height: 740 };
-  for (const query of ["", `?room=${room}&name=Ana&join=1`]) {
-    const page = await shared.chromium.open(`${shared.node.http}/${query}`, phone);
+  for (const path of ["/", await callPath(room, "Ana", "&join=1")]) {
+    const page = await shared.chromium.open(shared.node.http + path, phone);
     later({ page, identity: "phone", close: () => page.close() });
     await until("the page to be drawn", () => page.evaluate(() => document.body.innerText.length > 20));
-    if (query) await until("a moving picture", async () => (await pictures(page)).some((p) => p.frames > 5));
+    if (path !== "/") await until("a moving picture", async () => (await pictures(page)).some((p) => p.frames > 5));
     const wide = await page.evaluate(() => document.documentElement.scrollWidth);
     assert.ok(wide <= phone.width, `the page is ${wide} wide`);
   }
@@ -78,7 +79,7 @@ async function slowDevices(room, later) {
         });
       });
   });
-  await page.goto(`${shared.node.http}/?room=${room}&name=Ana`, { waitUntil: "load" });
+  await page.goto(shared.node.http + (await callPath(room, "Ana")), { waitUntil: "load" });
   const devices = {
     page,
     asked: () => until("the browser to be asked for devices", () => page.evaluate(() => window.waiting.length > 0)),
@@ -148,8 +149,10 @@ extended("an answer after the call opens nothing, and a refusal in the call is t
 
 extended("one press does not end a call: the logo leads nowhere, and Back asks first", shared, async ({ room, later }) => {
   const ben = await tab(room, "Ben", later);
-  const ana = await shared.chromium.open(`${shared.node.http}/?room=${room}&name=Ana#messages`);
+  const ana = await shared.chromium.open(shared.node.http + (await callPath(room, "Ana")));
   later({ page: ana, identity: "Ana", close: () => ana.close() });
+  await until("the tab to keep the link's token", () => !ana.url().includes("#token"));
+  await ana.goto(`${ana.url()}#messages`);
   await press(ana, "Calls");
   await press(ana, "Join");
   await ana.waitForSelector(".bar");

@@ -8,14 +8,16 @@ import { pipeline } from "node:stream";
 
 import { Chatter, chatToken, enroll, ok, privately } from "../harness/chat.mjs";
 import { stoa } from "../harness/cluster.mjs";
+import { enterConsole } from "../harness/console.mjs";
 import { upload } from "../harness/files.mjs";
 import { EAGER, LibraryClient, film } from "../harness/library.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
+import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const PREFIX = "/apps/stoa";
-const shared = stage({ node: { env: { ...EAGER, STOA_BEHIND_PROXY: "true" } }, chromium: true });
+const shared = stage({ node: { env: { ...EAGER, STOA_BEHIND_PROXY: "true", STOA_LIVE__PLAY__OPEN: "true" } }, chromium: true });
 
 /** Removes the prefix and names it in a header. `strays` are the paths that were asked for outside it. */
 async function startProxy(node) {
@@ -74,13 +76,14 @@ scenario("answers lead back through the proxy that names its prefix", shared, as
 scenario("the pages stay under the prefix, with their scripts and sockets", shared, async ({ room, later }) => {
   const proxy = later(await startProxy(shared.node));
   for (const [path, drawn] of [
-    [`/?room=${room}&name=Ana&join=1`, () => [...document.querySelectorAll("video")].some((video) => video.videoWidth > 0) && /Leave/.test(document.body.innerHTML)],
+    [await callPath(room, "Ana", "&join=1"), () => [...document.querySelectorAll("video")].some((video) => video.videoWidth > 0) && /Leave/.test(document.body.innerHTML)],
     ["/console", () => /leads|leader/i.test(document.body.innerText)],
     ["/watch/show", () => document.querySelector("video") !== null],
     ["/embed/live/show", () => document.querySelector("stoa-player")?.video !== undefined],
   ]) {
     const page = await shared.chromium.open(proxy.http + path);
     later({ page, identity: path, close: () => page.close() });
+    if (path === "/console") await enterConsole(page);
     await until(`${path} to be drawn`, () => page.evaluate(drawn));
   }
   assert.deepEqual(proxy.strays, []);

@@ -6,7 +6,7 @@ import { join, relative } from "node:path";
 
 import { stoa } from "../harness/cluster.mjs";
 import { EAGER, LibraryClient, film, run, scratch } from "../harness/library.mjs";
-import { STOA, StoaNode } from "../harness/node.mjs";
+import { StoaNode } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
@@ -47,7 +47,7 @@ scenario("data, backups and certificates are their owner's alone, and exports fo
 
   const [backup, restored, certificates] = ["backup", "restored", "certificates"].map((name) => join(node.data, name));
   await stoa("backup", "--url", node.http, backup);
-  await stoa("restore", "--dev", "--data", restored, backup);
+  await stoa("restore", "--data", restored, backup);
   await stoa("cluster", "init", "--out", certificates);
   assert.equal(await modeOf(backup), "600");
   for (const folder of [join(node.data, "data"), restored, certificates]) assert.deepEqual(await openPaths(folder), [], folder);
@@ -76,8 +76,8 @@ scenario("an identity and a room name cannot write a line of the log or of a com
   await until("the join in the log", () => node.log.some((line) => line.includes("hall\\u{2028}forged") && line.includes("eve\\nforged\\u{1b}[2J")));
   assert.deepEqual(node.log.filter((line) => line.startsWith("forged") || /[\p{Cc}\u2028]/u.test(line)), []);
 
-  const { stdout } = await run(STOA, ["backup", "--dev", "--url", node.http, join(node.data, "a\nforged\x1b[2J")]);
-  assert.match(stdout, /a\\nforged\\u\{1b\}\[2J/);
+  const printed = await stoa("backup", "--url", node.http, join(node.data, "a\nforged\x1b[2J"));
+  assert.match(printed, /a\\nforged\\u\{1b\}\[2J/);
 });
 
 scenario("/metrics needs an operator's token through a proxy, and none from a Prometheus that asks the node", shared, async ({ later, room }) => {

@@ -4,7 +4,7 @@ import { strict as assert } from "node:assert";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 
-import { StoaNode } from "../harness/node.mjs";
+import { OWN_ADDRESS, StoaNode } from "../harness/node.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
@@ -34,7 +34,7 @@ async function stunServer(answer) {
 }
 
 async function start(later, rtc) {
-  const node = await StoaNode.start({ config: `[rtc]\n${rtc}\n` });
+  const node = await StoaNode.start({ config: `[rtc]\n${rtc}\n`, env: OWN_ADDRESS });
   later({ log: node.log, close: () => node.stop() });
   return node;
 }

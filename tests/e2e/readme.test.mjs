@@ -14,7 +14,7 @@ import { PYTHON } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 
 const run = promisify(execFile);
-const shared = stage();
+const shared = stage({ node: { dev: true } });
 
 /** The files and folders of the repository that a page in its root links to. */
 function linkedPaths(page) {

@@ -8,7 +8,8 @@ import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+// Only a node with --dev simulates faults.
+const shared = stage({ node: { dev: true }, chromium: true });
 const publish = ["camera", "microphone"];
 
 for (const [mode, single, declare] of [["single", true, scenario], ["dual", false, extended]]) {
@@ -85,7 +86,7 @@ extended("a Python client whose socket is cut resumes without losing its media",
   await ana.event("trackMuted", (e) => e.identity === "py");
 });
 
-extended("participants whose node is killed and started again are back in the room by themselves", shared, async ({ room, later }) => {
+scenario("participants whose node is killed and started again are back in the room by themselves", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
   const ana = later(await chromium.join(node, room, "ana", { publish }));
   const py = later(await PythonParticipant.join(node, room, "py", { publish }));
@@ -105,7 +106,7 @@ extended("participants whose node is killed and started again are back in the ro
 
 scenario("a node that is told to stop tells its clients and ends by itself", { ...shared, get node() { return undefined; } }, async ({ later, room }) => {
   const { StoaNode } = await import("../harness/node.mjs");
-  const node = await StoaNode.start({ config: "drain_s = 2\n" });
+  const node = await StoaNode.start({ config: "drain_s = 0" });
   later({ close: () => node.stop() });
   const py = later(await PythonParticipant.join(node, room, "py", { publish: ["microphone"] }));
   assert.equal(await node.end("SIGTERM"), 0, node.tail());

@@ -15,10 +15,7 @@ import { WITHIN_MS, until } from "../harness/wait.mjs";
 const PREFIX = "/apps/stoa";
 const KEYS_PAGE = "docs/reference/keys.md";
 
-const shared = stage({
-  node: { dev: false, config: `bind = "127.0.0.1"\npath_prefix = "${PREFIX}"\nkeys = { ${KEY} = "${SECRET}" }` },
-  chromium: true,
-});
+const shared = stage({ node: { config: `path_prefix = "${PREFIX}"` }, chromium: true });
 
 const url = (path) => shared.node.http + PREFIX + path;
 const shownIds = (page) => page.$$eval(".entry:not([hidden])", (entries) => entries.map(({ id }) => id));

@@ -20,7 +20,7 @@ import { Webhooks } from "../harness/webhook.mjs";
 
 const OLD = { key: "old", secret: "the secret before the key rotation" };
 const NEW = { key: "new", secret: "the secret after that key rotation" };
-const BASE = 'keys_file = "keys.toml"\nbind = "127.0.0.1"\nchat.sign_up = true\n';
+const BASE = 'keys_file = "keys.toml"\nchat.sign_up = true\n';
 
 const operator = ({ key, secret }) => chatToken({ iss: key, sub: "olga", nodeAdmin: true }, secret);
 const writeKeys = (folder, keys) =>
@@ -30,7 +30,7 @@ const writeKeys = (folder, keys) =>
 async function start(t, settings = "", env = {}) {
   const data = mkdtempSync(join(tmpdir(), "stoa-e2e-"));
   writeKeys(data, [OLD]);
-  const node = await StoaNode.start({ dev: false, config: BASE + settings, data, env });
+  const node = await StoaNode.start({ config: BASE + settings, data, env: { STOA_KEYS: undefined, ...env } });
   t.after(() => node.stop());
   const file = join(data, "stoa.toml");
   return Object.assign(node, {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 
 import { Worker } from "../harness/agents.mjs";
 import { backendToken, Chatter, chatToken, enroll, ok, privately, rest } from "../harness/chat.mjs";
-import { KEY, SECRET, STOA } from "../harness/node.mjs";
+import { KEY, SECRET, STOA, WITH_KEY } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { until } from "../harness/wait.mjs";
@@ -139,7 +139,8 @@ scenario("a key's grants hold for signed requests and commands, and change with 
   assert.match(await mps.refusal("DeleteTranscodeTemplate", { Definition: 1 }, APP), /^AuthFailure.UnauthorizedOperation: .*library:admin/);
 
   const file = join(node.data, "stoa.toml");
-  const command = (...args) => spawnSync(STOA, ["token", "--identity", "olga", "--dev", "--config", file, ...args], { encoding: "utf8" });
+  const options = { encoding: "utf8", env: { ...process.env, ...WITH_KEY } };
+  const command = (...args) => spawnSync(STOA, ["token", "--identity", "olga", "--config", file, ...args], options);
   assert.match(command("--grants", "nodes", "--key", APP.key).stderr, /may not sign nodeAdmin/);
   const operator = command("--grants", "nodes").stdout.trim();
   assert.equal(claimsOf(operator).iss, KEY);

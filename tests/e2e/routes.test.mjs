@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 
 import { chatToken, ok } from "../harness/chat.mjs";
-import { KEY, ROOT, SECRET } from "../harness/node.mjs";
+import { ROOT } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -37,10 +37,8 @@ const OWN_ROOM = ["GET /rtc", "GET /im/v1/ws"];
 
 const shared = stage({
   node: {
-    dev: false,
-    config: `bind = "127.0.0.1"
-      log = { level = "info,gateway::route_log=trace", json = true }
-      keys = { ${KEY} = "${SECRET}", ${LIMITED.key} = "${LIMITED.secret}" }
+    config: `log = { level = "info,gateway::route_log=trace", json = true }
+      keys = { ${LIMITED.key} = "${LIMITED.secret}" }
       key_grants.${LIMITED.key} = ["library:read"]`,
   },
 });

@@ -34,6 +34,7 @@ before(async () => {
       STOA_TLS__BIND: "127.0.0.1", STOA_TLS__PORT: `${port}`, STOA_TLS__REDIRECT_PORT: `${port + 1}`,
       ...(id === 1 && { STOA_TLS__HSTS_S: "600", STOA_TURN__TCP_PORT: `${port}`, STOA_TURN__DOMAIN: DOMAIN }),
     };
+    // Only `/v1/token` of --dev tells which URL the node takes for its own.
     return { dev: true, env };
   });
   await shared.cluster.linked();

@@ -6,19 +6,21 @@ import { randomBytes } from "node:crypto";
 import { configure } from "../harness/callbacks.mjs";
 import { backendToken, enroll, ok, rest, text } from "../harness/chat.mjs";
 import { Collector } from "../harness/collector.mjs";
-import { EAGER, LibraryClient } from "../harness/library.mjs";
-import { KEY, StoaNode } from "../harness/node.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient } from "../harness/library.mjs";
+import { KEY, OPEN_STREAMS, StoaNode } from "../harness/node.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { Signal } from "../harness/signal.mjs";
 import { adminToken, joinToken, token } from "../harness/token.mjs";
 import { grows, until, within } from "../harness/wait.mjs";
 
+const REACHES_COLLECTOR = { ...OPEN_STREAMS, ...LOCAL_URLS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
+
 /** A node that exports without delay, and its collector. `env` gets the collector's URL. */
 async function start(later, env = () => ({}), config = "") {
   const collector = later(await Collector.listen());
   const usual = { STOA_OTLP__ENDPOINT: collector.url, STOA_OTLP__SAMPLE_RATIO: "1", OTEL_BSP_SCHEDULE_DELAY: "50" };
-  const node = await StoaNode.start({ config, env: { ...usual, STOA_LOG__JSON: "true", ...env(collector.url) } });
+  const node = await StoaNode.start({ config, env: { ...usual, ...REACHES_COLLECTOR, STOA_DRAIN_S: "0", STOA_LOG__JSON: "true", ...env(collector.url) } });
   later({ log: node.log, close: () => node.stop() });
   return { collector, node };
 }

@@ -15,7 +15,7 @@ import { after, before } from "node:test";
 import { Browser } from "../harness/browser.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { Network } from "../harness/network.mjs";
-import { StoaNode } from "../harness/node.mjs";
+import { OWN_ADDRESS, StoaNode } from "../harness/node.mjs";
 import { extended, scenario } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { TurnClient } from "../harness/turn.mjs";
@@ -55,7 +55,7 @@ function startNode(settings, announced = network.host(1)) {
   execFileSync("openssl", [...request.split(" "), ...extensions], { cwd: data, stdio: "ignore" });
   const turn = `http = true\ncert_file = "cert.pem"\nkey_file = "key.pem"\n${settings}`;
   const config = `[rtc]\nnode_ips = ["${announced}"]\n[turn]\n${turn}\n`;
-  return StoaNode.start({ config, data, host, under: network.under(1), args: ["--bind", host] });
+  return StoaNode.start({ config, data, host, under: network.under(1), env: { ...OWN_ADDRESS, STOA_LIVE__PLAY__OPEN: "true" } });
 }
 
 /** Drops everything that comes to the first namespace but one TCP port, until closed. */

@@ -73,9 +73,9 @@ scenario("systemd hears of start, readiness, liveness and a long drain", {}, asy
   listener.stdout.on("data", (text) => (heard += text));
   const hears = (words) => until(`${words}`, () => assert.match(heard, words) ?? true);
   await hears(/bound/);
-  const env = { NOTIFY_SOCKET: join(dir, "socket"), WATCHDOG_USEC: "1000000", STOA_DRAIN_S: "7200", STOA_KEYS: "devkey: secret" };
+  const env = { NOTIFY_SOCKET: join(dir, "socket"), WATCHDOG_USEC: "1000000", STOA_DRAIN_S: "7200" };
   const under = ["sh", "-c", 'SYSTEMD_EXEC_PID=$$ WATCHDOG_PID=$$ exec "$0" "$@"'];
-  const node = await StoaNode.start({ dev: false, args: ["--bind", "127.0.0.1"], env, under });
+  const node = await StoaNode.start({ env, under });
   later({ log: node.log, close: () => node.stop() });
   await hears(/EXTEND_TIMEOUT_USEC.*READY=1.*WATCHDOG=1\nSTATUS=ready.*WATCHDOG=1/s);
   assert.equal((await admin(node, "POST", "/v1/nodes/1/restart")).status, 202);

@@ -190,7 +190,7 @@ extended("a cluster with more voters than the limit keeps them, also when one is
   await hasRoles(first, [1, 2, 4]);
 });
 
-extended("voters that are 250 ms apart take writes, also after their leader has died", {}, async ({ room, later }) => {
+scenario("voters that are 250 ms apart take writes, also after their leader has died", {}, async ({ room, later }) => {
   const cluster = await plan(later, 3, { STOA_CLUSTER__ROUND_TRIP_MS: "250" });
   const setRoundTrip = await spreadOut(cluster, later);
   const [first, ...others] = cluster.all;

@@ -6,7 +6,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster, stoa } from "../harness/cluster.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
-import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
 import { rests, until } from "../harness/wait.mjs";
 import { Webhooks } from "../harness/webhook.mjs";
 
@@ -119,7 +119,7 @@ scenario("webhooks outlive the leader that owes them, and a crash of the whole c
   assert.ok(!site.log.some((line) => line.includes("hush")), "the URL is in no log");
 });
 
-extended("a follower that dies or stops leaves its webhooks to the other node with the URL", shared, async ({ later }) => {
+scenario("a follower that dies or stops leaves its webhooks to the other node with the URL", shared, async ({ later }) => {
   const site = later(await Site.start([2, 3]));
   assert.notEqual(await site.holder(), await site.cluster.leader());
   const killed = await site.endHolder("SIGKILL", "a follower");

@@ -2,12 +2,13 @@
 
 import { strict as assert } from "node:assert";
 
+import { KEY, OWN_ADDRESS, SECRET } from "../harness/node.mjs";
 import { DEBIAN_PYTHON, Puppet } from "../harness/puppet.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: OWN_ADDRESS }, chromium: true });
 
 async function gstreamer(room, identity, later, env = {}) {
   const token = await joinToken(room, identity);
@@ -53,7 +54,7 @@ scenario("aiortc receives by WHEP what a browser publishes", shared, async ({ ro
 scenario("WHIP in and WHEP out need no browser", shared, async ({ room, later }) => {
   await gstreamer(room, "gst", later);
   const { RoomServiceClient } = await import("livekit-server-sdk");
-  const service = new RoomServiceClient(shared.node.http, "devkey", "secret");
+  const service = new RoomServiceClient(shared.node.http, KEY, SECRET);
   await until("two tracks to be published", async () => {
     const people = await service.listParticipants(room);
     return people.find((p) => p.identity === "gst")?.tracks.length === 2;
@@ -75,7 +76,7 @@ scenario("encoders whose codecs cannot be used are told so, and none of their tr
   assert.equal(await post(["audio", "PCMU/8000"]), 406);
   assert.equal(await post(["audio", "opus/48000/2"], ["video", "H265/90000"]), 201);
   const { RoomServiceClient } = await import("livekit-server-sdk");
-  const service = new RoomServiceClient(shared.node.http, "devkey", "secret");
+  const service = new RoomServiceClient(shared.node.http, KEY, SECRET);
   const kinds = await until("a track to be shown", async () => {
     const tracks = (await service.listParticipants(room)).flatMap((p) => p.tracks);
     return tracks.length > 0 && tracks.map((track) => track.type);

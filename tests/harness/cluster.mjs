@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { KEY, SECRET, STOA, StoaNode } from "./node.mjs";
+import { STOA, StoaNode, WITH_KEY } from "./node.mjs";
 import { until } from "./wait.mjs";
 
 const run = promisify(execFile);
-const env = { ...process.env, STOA_KEYS: `${KEY}: ${SECRET}` };
+const env = { ...process.env, ...WITH_KEY };
 
 /** Runs `stoa` as an operator does and returns what it printed. */
 export async function stoa(...args) {
@@ -38,7 +38,8 @@ export class Cluster {
         "[chat]", "sign_up = true",
         "[cluster]", `node = ${id}`, `certificates = "${join(certificates, `node-${id}`)}"`, `join = ${id > 1}`, sections,
       ].join("\n");
-      const options = { dev: false, ...where, host, config, env: { STOA_KEYS: `${KEY}: ${SECRET}`, ...own }, ready: id === 1 };
+      // The file names the address, so that a test can move the node by editing it.
+      const options = { ...where, host, config, env: { STOA_BIND: undefined, ...own }, ready: id === 1 };
       cluster.nodes.set(id, await StoaNode.start(options));
     }
     try {

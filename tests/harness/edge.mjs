@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { STOA, StoaNode } from "./node.mjs";
 import { freeBase } from "./ports.mjs";
 
-/** The key of edges that do not run with `--dev`. Their nodes need it in `live.edge_keys`. */
+/** The key of edges. Their nodes need it in `live.edge_keys`. */
 export const EDGE_KEY = "edfb71ab1930b7ea05d65bbb9b7ec5f415fe2aa70c5e64ac0f88d6e2cc0e8fbf";
 
 /** It has `close`, so a scenario's `later` stops it, and keeps its log after a failure. */
@@ -39,7 +39,7 @@ export class StoaEdge extends StoaNode {
  * @returns {Promise<StoaEdge>}
  */
 export async function startEdge(upstreams, options = {}) {
-  const { name, dev = true, key = dev ? undefined : EDGE_KEY, config, env, args = [], under = [], ready = true, base } = options;
+  const { name, dev = false, key = dev ? undefined : EDGE_KEY, config, env, args = [], under = [], ready = true, base } = options;
   if (!existsSync(STOA)) throw new Error(`${STOA} is not built: run cargo build -p stoa`);
 
   const edge = Object.assign(new StoaEdge(), { identity: name, program: STOA, under });

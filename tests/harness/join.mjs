@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster } from "./cluster.mjs";
-import { KEY, SECRET, STOA, StoaNode } from "./node.mjs";
+import { KEY, SECRET, STOA, StoaNode, WITH_KEY } from "./node.mjs";
 import { freeBase } from "./ports.mjs";
 import { until } from "./wait.mjs";
 
@@ -37,7 +37,7 @@ export class JoiningCluster extends Cluster {
     cluster.nodes = new Map();
     for (let index = 0; index < size; index += 1) {
       const [base, data, host] = [await freeBase(), await mkdtemp(join(cluster.dir, "node-")), "127.0.0.1"];
-      const env = { STOA_KEYS: `${KEY}: ${SECRET}`, STOA_BIND: host, STOA_RTC__SHARDS: "1", STOA_DRAIN_S: "0", STOA_CLUSTER__REPLACE_AFTER_S: "1" };
+      const env = { ...WITH_KEY, STOA_BIND: host, STOA_RTC__SHARDS: "1", STOA_DRAIN_S: "0", STOA_CLUSTER__REPLACE_AFTER_S: "1" };
       const args = ["serve", "--port-base", `${base}`, "--data", join(data, "data")];
       cluster.nodes.set(index, Object.assign(new StoaNode(), { base, data, host, env, args, under: [], program: STOA, log: [] }));
     }

@@ -17,6 +17,8 @@ import { until } from "./wait.mjs";
 export const THOROUGH = process.env.THOROUGH === "1";
 /** For a node's environment. At the idle priority its workers would wait for whatever else the machine runs. */
 export const EAGER = { STOA_MEDIA__CALLS_FIRST: "false" };
+/** For a node's environment: the URLs of inputs and callbacks may lead to the test's own servers. */
+export const LOCAL_URLS = { STOA_LIBRARY__PRIVATE_NETWORKS: "true" };
 const TASK_WITHIN_MS = THOROUGH ? 1_800_000 : 180_000;
 
 /** A folder of this test file. */

@@ -16,8 +16,17 @@ import { until } from "./wait.mjs";
 const HERE = dirname(fileURLToPath(import.meta.url));
 export const ROOT = resolve(HERE, "../..");
 export const STOA = process.env.STOA ?? join(ROOT, "target/debug/stoa");
-export const KEY = "devkey";
-export const SECRET = "secret";
+/** The nodes' API key. Its name sorts before the tests' other keys and `devkey`, so nodes sign with it. */
+export const KEY = "APIq7Lw2Zk9Xm4T";
+export const SECRET = "5f0c9a7e3b1d48c6a2e94f70d8b35c1e6a49f2d07b8e3c51";
+/** The environment in which a node or a command has that key. */
+export const WITH_KEY = { STOA_KEYS: `${KEY}: ${SECRET}` };
+/** The environment of a program whose LiveKit SDK is to find that key. */
+export const SDK_ENV = { ...process.env, LIVEKIT_API_KEY: KEY, LIVEKIT_API_SECRET: SECRET };
+/** For a node's environment: streams are published and played without a signature. */
+export const OPEN_STREAMS = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true" };
+/** For a node's environment: media uses the machine's own address. Firefox and GStreamer do not use loopback. */
+export const OWN_ADDRESS = { STOA_RTC__BIND: "0.0.0.0" };
 /** `STOA_SPREAD=3`: a test file's shared node is one of three, and participants join them in turn. */
 export const SPREAD = Number(process.env.STOA_SPREAD ?? 1);
 // Nodes would take it for a configuration key.
@@ -32,14 +41,14 @@ process.on("exit", () => running.forEach((child) => child.kill("SIGKILL")));
 export class StoaNode {
   /**
    * Starts a node with its own data folder; `config` is TOML. `host` is where it is reached, `under` a command that
-   * runs it.
+   * runs it. As in production it has an API key, which `STOA_KEYS` in `env` replaces, and no `--dev` unless `dev` asks.
    */
-  static async start({ config = "", env = {}, args = [], dev = true, ready = true, host = "127.0.0.1", under = [], data, program = STOA, startsWithinMs } = {}) {
+  static async start({ config = "", env = {}, args = [], dev = false, ready = true, host = "127.0.0.1", under = [], data, program = STOA, startsWithinMs } = {}) {
     if (!existsSync(program)) throw new Error(`${program} is not built: run cargo build -p stoa`);
     const node = new StoaNode();
     node.data = data ?? await mkdtemp(join(tmpdir(), "stoa-e2e-"));
     node.base = await freeBase();
-    Object.assign(node, { env, host, under, program, startsWithinMs });
+    Object.assign(node, { env, defaultEnv: { ...WITH_KEY, STOA_BIND: host }, host, under, program, startsWithinMs });
     node.args = ["serve", ...(dev ? ["--dev"] : []), "--port-base", `${node.base}`, "--data", join(node.data, "data")];
     if (config) {
       await writeFile(join(node.data, "stoa.toml"), config);
@@ -77,7 +86,7 @@ export class StoaNode {
 
   /** Starts the process; one that is not part of a cluster yet is not `ready` but answers. */
   async spawn(ready = true) {
-    const env = { ...process.env, ...FFMPEG_ENV, ...this.env };
+    const env = { ...process.env, ...FFMPEG_ENV, ...this.defaultEnv, ...this.env };
     const [program, ...args] = [...this.under, this.program, ...this.args];
     this.child = spawn(program, args, { env, stdio: ["ignore", "pipe", "pipe"], cwd: this.data });
     running.add(this.child);

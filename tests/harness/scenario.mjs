@@ -44,7 +44,7 @@ export function extendedStage(options) {
 
 async function startSpread(shared, options) {
   if (options.config) throw new Error("STOA_SPREAD cannot merge a configuration file: use env or args");
-  shared.spread = await Cluster.start(SPREAD, () => ({ dev: true, ...options, shards: 2, announced: [] }));
+  shared.spread = await Cluster.start(SPREAD, () => ({ ...options, shards: 2, announced: [] }));
   await shared.spread.linked();
   return Object.assign(shared.spread.all[0], { spread: shared.spread.all });
 }

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
 import { stoa } from "./cluster.mjs";
-import { KEY, SECRET, STOA } from "./node.mjs";
+import { STOA, WITH_KEY } from "./node.mjs";
 
 /** `RestartPreventExitStatus` of the unit. */
 const NO_RESTART = 78;
@@ -66,7 +66,7 @@ export class Supervisor {
 
 /** Runs a command with the API key; resolves with its exit code and all that it printed. */
 export function operate(program, ...args) {
-  const env = { ...process.env, STOA_KEYS: `${KEY}: ${SECRET}` };
+  const env = { ...process.env, ...WITH_KEY };
   return new Promise((done) => execFile(program, args, { env }, (error, out, err) => done({ code: error ? error.code : 0, text: out + err })));
 }
 

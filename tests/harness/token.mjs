@@ -9,6 +9,11 @@ export async function joinToken(room, identity, grants = {}, options = {}) {
   return token({ roomJoin: true, room, ...grants }, { identity, name: identity, ...options });
 }
 
+/** The path of one person's link to a call, as `stoa invite` makes it. `query` adds options, such as `&join=1`. */
+export async function callPath(room, name, query = "") {
+  return `/?room=${room}&name=${name}${query}#token=${await joinToken(room, name, { canUpdateOwnMetadata: true })}`;
+}
+
 /** A token with exactly these grants. */
 export async function token(grants, { key = KEY, secret = SECRET, ...options } = {}) {
   const access = new AccessToken(key, secret, { ttl: "10m", ...options });

@@ -10,7 +10,7 @@ import { scenario, stage } from "../harness/scenario.mjs";
 import { installEngines } from "./kit.mjs";
 
 const { config } = await installEngines("text");
-const shared = stage({ node: { env: EAGER, config: `${config}${FOLDER}` } });
+const shared = stage({ node: { dev: true, env: EAGER, config: `${config}${FOLDER}` } });
 const LONG = { timeoutMs: 900_000 };
 const RATE = 25;
 

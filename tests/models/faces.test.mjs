@@ -22,7 +22,7 @@ const ERASE = { video: { speed: "fastest" }, picture: { erase: [{ faces: true }]
 
 // The node has both detectors, and must take the better one.
 const seetaFace = `[media]\nface_model = "${SEETA_FACE}"\n${FOLDER}`;
-const shared = stage({ node: async () => ({ env: EAGER, config: seetaFace + (await installEngines("faces")).config }) });
+const shared = stage({ node: async () => ({ dev: true, env: EAGER, config: seetaFace + (await installEngines("faces")).config }) });
 
 /** Twelve faces: each portrait in three sizes, rolled to the left and to the right. */
 const crowd = (degrees) =>
@@ -82,7 +82,7 @@ async function erased(node, input, squares) {
 const mean = (values) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 test("faces are hidden at up to 45 degrees of roll, and what lies between them is not", async (t) => {
-  const old = await StoaNode.start({ env: EAGER, config: seetaFace });
+  const old = await StoaNode.start({ dev: true, env: EAGER, config: seetaFace });
   t.after(() => old.stop());
   const between = [160, 320, 480].map((x) => ({ x, y: 330, side: 30 }));
 

@@ -16,7 +16,7 @@ import { TALK, talk } from "./speech.mjs";
 const SLOW = { timeout: 1_800_000 };
 const NOBODY = 65_534;
 
-const shared = stage({ node: { env: EAGER } });
+const shared = stage({ node: { dev: true, env: EAGER } });
 const stoa = (...args) => run(STOA, args).catch((failed) => failed);
 
 test("after one command, a running node gives an upload subtitles and chapters", SLOW, async (t) => {

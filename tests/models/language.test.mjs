@@ -41,7 +41,7 @@ const TOPICS = [
 
 // One thread, so that the processor time is that of the work alone.
 const ONE_THREAD = "threads = 1\n[media.language]\nthreads = 1\n";
-const shared = stage({ node: async () => ({ env: EAGER, config: (await installEngines("speech", "language")).config + ONE_THREAD }) });
+const shared = stage({ node: async () => ({ dev: true, env: EAGER, config: (await installEngines("speech", "language")).config + ONE_THREAD }) });
 
 /** Of the node's workers that have ended; see proc_pid_stat(5). */
 function workerSeconds() {

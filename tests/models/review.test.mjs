@@ -40,7 +40,7 @@ scenario("ResNet-18 finds the cat in a slideshow at its time, and passes the sli
   const server = later(daemon([PYTHON, join(ROOT, "tests/python/resnet_server.py")]));
   const [, port] = await until("the classifier", () => /port (\d+)/.exec(server.output));
   const rules = CATS.map((cat) => `[[media.review.rules]]\nlabel = "LABEL_${cat}"\nmark = 0.1\nblock = 0.25\n`);
-  const node = await StoaNode.start({ config: `[media.review]\nserver_url = "http://127.0.0.1:${port}/"\n${rules.join("")}`, env: EAGER });
+  const node = await StoaNode.start({ dev: true, config: `[media.review]\nserver_url = "http://127.0.0.1:${port}/"\n${rules.join("")}`, env: EAGER });
   later({ close: () => node.stop() });
 
   const api = new LibraryClient(node);

@@ -20,7 +20,7 @@ const LONG = { timeout: 3_600_000 };
 /** By so many frames a boundary may miss a cut, or the frames of a transition. */
 const SLACK_FRAMES = 2;
 
-const shared = stage({ node: { env: EAGER, config: `[[library.sources.folders]]\nname = "out"\npath = "${scratch}"\n` } });
+const shared = stage({ node: { dev: true, env: EAGER, config: `[[library.sources.folders]]\nname = "out"\npath = "${scratch}"\n` } });
 const output = { export: { location: "out", path: "/" } };
 const sum = (values) => values.reduce((all, value) => all + value, 0);
 

@@ -32,7 +32,7 @@ print(jiwer.wer(*(" ".join(re.findall(r"[a-z']+", text.lower())) for text in sys
 
 const models = join(scratch, "models");
 // One thread: several spin while they wait for each other on a busy machine.
-const shared = stage({ chromium: true, node: { env: EAGER, config: `[media.speech]\nfolder = "${models}"\nthreads = 1\n` } });
+const shared = stage({ chromium: true, node: { dev: true, env: EAGER, config: `[media.speech]\nfolder = "${models}"\nthreads = 1\n` } });
 
 /** A film of read paragraphs, with silence after the first. */
 async function reading() {

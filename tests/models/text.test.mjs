@@ -68,7 +68,7 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 after(() => server.close());
 
 const language = `[media.language]\nserver_url = "http://127.0.0.1:${server.address().port}"\n`;
-const shared = stage({ node: async () => ({ env: EAGER, config: (await installEngines("text")).config + language + FOLDER }) });
+const shared = stage({ node: async () => ({ dev: true, env: EAGER, config: (await installEngines("text")).config + language + FOLDER }) });
 
 const inOneLine = (cues) => cues.map((cue) => cue.text.replaceAll("\n", " ")).join(" ");
 const perMinute = (cpuSeconds, seconds) => `${((60 * cpuSeconds) / seconds).toFixed(0)} s of a core a minute`;

@@ -1,6 +1,7 @@
 """Records a room's audio as voice agents do, and prints the egress's id. Arguments: URL, room, bucket, secret, hook."""
 
 import asyncio
+import os
 import sys
 
 from livekit import api
@@ -16,9 +17,9 @@ async def main():
         audio_only=True,
         audio_mixing=api.AudioMixing.DUAL_CHANNEL_AGENT,
         file_outputs=[file],
-        webhooks=[api.WebhookConfig(url=HOOK, signing_key="devkey")],
+        webhooks=[api.WebhookConfig(url=HOOK, signing_key=os.environ["LIVEKIT_API_KEY"])],
     )
-    async with api.LiveKitAPI(HTTP, "devkey", "secret") as lk:
+    async with api.LiveKitAPI(HTTP) as lk:
         print((await lk.egress.start_room_composite_egress(request)).egress_id)
 
 

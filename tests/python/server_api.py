@@ -21,7 +21,7 @@ async def refused(call, code):
 
 
 async def main():
-    async with api.LiveKitAPI(HTTP, "devkey", "secret") as lk:
+    async with api.LiveKitAPI(HTTP) as lk:
         service = lk.room
         opened = await service.create_room(pb.CreateRoomRequest(name=f"{ROOM}-new", metadata="m", max_participants=3))
         assert opened.name == f"{ROOM}-new" and opened.sid.startswith("RM_") and opened.max_participants == 3

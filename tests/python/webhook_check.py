@@ -5,7 +5,7 @@ import sys
 
 from livekit import api
 
-receiver = api.WebhookReceiver(api.TokenVerifier("devkey", "secret"))
+receiver = api.WebhookReceiver(api.TokenVerifier())
 events = []
 for line in sys.stdin:
     hook = json.loads(line)

@@ -19,7 +19,7 @@ const LARGE = { width: 1280, height: 760 };
 const SMALL = { width: 1240, height: 640 };
 const NAMES = ["Teacher", "Pupil 1", "Pupil 2", "Pupil 3"];
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { dev: true }, chromium: true });
 const keep = (page, name) => page.screenshot({ path: join(ROOT, `docs/images/${name}.png`) });
 const dataUrl = (drawing) => `data:image/svg+xml,${encodeURIComponent(drawing)}`;
 

@@ -11,11 +11,11 @@ import { addSlides, boardShows, COLORS, drag, enterCall, isColor, openBoard, pre
 import { ok, rest } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { ROOT } from "../harness/node.mjs";
-import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { scenario, stage } from "../harness/scenario.mjs";
 import { adminToken, token } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: { STOA_LIVE__PLAY__OPEN: "true" } }, chromium: true });
 
 const OUT = join(ROOT, "tests/out");
 const VIDEO = { width: 640, height: 360, fps: 10, kbps: 500, keyframeSeconds: 1 };
@@ -86,7 +86,7 @@ scenario("the live stream and the recording show the board, also after its publi
   await until("the track to be withdrawn", async () => !(await publishesBoard(other.page)));
 });
 
-extended("two who draw at once on two nodes see the same, with slides, after the teacher's node has died", shared, async ({ room, later }) => {
+scenario("two who draw at once on two nodes see the same, with slides, after the teacher's node has died", shared, async ({ room, later }) => {
   const { chromium } = shared;
   const cluster = later(await Cluster.start(3));
   await cluster.linked();

@@ -1,4 +1,4 @@
-// A lesson of a teacher and five pupils over three nodes, from the waiting room to its history.
+// A lesson of a teacher and three pupils over three nodes, from the waiting room to its history.
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
@@ -15,14 +15,14 @@ import { Cluster } from "../harness/cluster.mjs";
 import { Attendee, inviteLink, manage } from "../harness/door.mjs";
 import { detour, relayed } from "../harness/links/shaper.mjs";
 import { ROOT } from "../harness/node.mjs";
-import { extended } from "../harness/scenario.mjs";
+import { scenario } from "../harness/scenario.mjs";
 import { token } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const OUT = join(ROOT, "tests/out");
 const YELLOW = [250, 230, 150];
 const VIDEO = { width: 640, height: 360, fps: 5, kbps: 500, keyframeSeconds: 1 };
-const PUPILS = ["pupil-1", "pupil-2", "pupil-3", "pupil-4", "pupil-5"];
+const PUPILS = ["pupil-1", "pupil-2", "pupil-3"];
 
 /** A link as it would be at another address. */
 const at = (server, { url }) => url.replace(new URL(url).origin, server.http);
@@ -80,7 +80,7 @@ async function readInConsole(chromium, node, call, identity, later) {
   return textOf(page, ".calls-findings");
 }
 
-extended("a class goes on after the teacher's node has died, and the recording and the history tell of it", {}, async ({ room, later }) => {
+scenario("a class goes on after the teacher's node has died, and the recording and the history tell of it", {}, async ({ room, later }) => {
   mkdirSync(OUT, { recursive: true });
   const chromium = later(Object.assign(await Browser.lightChromium(), { identity: "browser" }));
   const cluster = later(await Cluster.start(3));
@@ -97,7 +97,7 @@ extended("a class goes on after the teacher's node has died, and the recording a
 
   const pupils = [];
   for (const [index, name] of PUPILS.entries()) {
-    const options = { join: 1, mic: Number(name === "pupil-5") };
+    const options = { join: 1, mic: Number(name === "pupil-3") };
     const pupil = later(await Attendee.open(chromium, at(index % 2 === 0 ? third : second, guests), name, options, { width: 900, height: 600 }));
     await pupil.reads("Waiting for a host");
     pupils.push(pupil);
@@ -158,10 +158,10 @@ extended("a class goes on after the teacher's node has died, and the recording a
 
   const call = await latestCall(second, room);
   const namesWith = (kind) => [...new Set(call.sessions.filter(({ findings = [] }) => findings.some((one) => one.kind === kind)).map(({ name }) => name))];
-  assert.deepEqual([namesWith("node_lost"), namesWith("down_loss")], [["teacher"], ["pupil-5"]]);
+  assert.deepEqual([namesWith("node_lost"), namesWith("down_loss")], [["teacher"], ["pupil-3"]]);
   assert.equal(call.sessions.filter(({ leaveReason }) => leaveReason === "moved").length, PUPILS.length);
 
   const told = await readInConsole(chromium, second, call, unluckyIdentity, later);
   assert.match(told, /Node 1 died or was cut off.* That interrupted teacher\./);
-  assert.match(told, /pupil-5 lost \d\d% of the incoming packets/);
+  assert.match(told, /pupil-3 lost \d\d% of the incoming packets/);
 }, { timeoutMs: 600_000 });

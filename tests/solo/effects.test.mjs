@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { Browser } from "../harness/browser.mjs";
 import { ffmpeg, run, scratch } from "../harness/library.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ chromium: true });
@@ -19,7 +20,7 @@ const BODY = `<svg xmlns="http://www.w3.org/2000/svg" width="640" height="360">
 /** Joins by the call page, in a browser whose devices play files. */
 async function sender(room, query, devices, later) {
   const browser = later(await Browser.lightChromium(devices));
-  const page = await browser.open(`${shared.node.http}/?room=${room}&name=sender&join=1&${query}`);
+  const page = await browser.open(shared.node.http + (await callPath(room, "sender", `&join=1&${query}`)));
   later({ page, identity: "sender", close: () => page.close() });
   return page;
 }

@@ -10,7 +10,7 @@ import { plays, visitor } from "../e2e/live/kit/visitor.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { grows, until } from "../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: { STOA_LIVE__PLAY__OPEN: "true" } }, chromium: true });
 const visit = (...args) => visitor(shared, ...args);
 
 extended("a room goes live from its page, and a viewer asks to join, is let in, is in the video, and leaves again", shared, async ({ room, later }) => {

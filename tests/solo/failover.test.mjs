@@ -106,7 +106,7 @@ scenario("Chromium and Python keep their sessions when a node is killed, and whe
   await until("the mute to arrive", async () => (await witness.received()).python.microphone.muted);
 });
 
-extended("Firefox reconnects when a node is killed, and when one drains", shared, async ({ room, later }) => {
+scenario("Firefox reconnects when a node is killed, and when one drains", shared, async ({ room, later }) => {
   const [first, , third] = nodes(later);
   const witness = later(await joinAt(front, third, room, "witness", shared.chromium));
   await killThenDrain(witness, [later(await joinAt(front, first, room, "firefox", shared.firefox))], later);

@@ -6,7 +6,8 @@ import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
 // The bit rates below are those of 20 frames a second.
-const shared = stage({ chromium: "full", camera: "h720" });
+// Only a node with --dev simulates a subscriber's bandwidth.
+const shared = stage({ node: { dev: true }, chromium: "full", camera: "h720" });
 const publish = ["camera"];
 
 const width = async (viewer, of = "ana") => (await viewer.received())[of]?.camera?.width ?? 0;

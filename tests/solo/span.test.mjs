@@ -6,7 +6,7 @@ import { after, before } from "node:test";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster } from "../harness/cluster.mjs";
-import { KEY, SECRET } from "../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../harness/node.mjs";
 import { PythonParticipant } from "../harness/puppet.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { adminToken } from "../harness/token.mjs";
@@ -19,8 +19,8 @@ const publish = ["camera", "microphone"];
 
 before(async () => {
   // Firefox never uses loopback, and a stopped node must keep its participants however slow the machine is.
-  const env = { STOA_TIMEOUTS__NODE_LOST_S: "60" };
-  shared.cluster = await Cluster.start(3, (id) => ({ shards: id, dev: true, announced: [], env }));
+  const env = { STOA_TIMEOUTS__NODE_LOST_S: "60", ...OPEN_STREAMS };
+  shared.cluster = await Cluster.start(3, (id) => ({ shards: id, announced: [], env }));
   await shared.cluster.linked();
 });
 after(() => shared.cluster?.close());

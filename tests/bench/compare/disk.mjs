@@ -67,7 +67,7 @@ export const disk = {
   rows: ({ history }) => [`history of ${messagesEach(history) * CONVERSATIONS}: bytes written per message`, "of these, the log's entries"],
 
   async measure({ program }, { folder, history, seconds = SEND_S }) {
-    const node = await StoaNode.start({ program, config: CONFIG, data: folder });
+    const node = await StoaNode.start({ dev: true, program, config: CONFIG, data: folder });
     try {
       await fill(node, messagesEach(history), randomText);
       // Sockets open before the count begins, and close with the node after it has ended.

@@ -20,6 +20,7 @@ import {
 
 import { agentStatus, enter, onlyJob, Worker } from "../../harness/agents.mjs";
 import { chatToken, rest } from "../../harness/chat.mjs";
+import { openConsole } from "../../harness/console.mjs";
 import { KEY, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { Signal } from "../../harness/signal.mjs";
@@ -171,7 +172,7 @@ extended("a job waits for a worker, and the API and the console say why", shared
   await rooms().createRoom({ name: room, agents: [{ agentName: room }] });
   const { dispatchId } = await onlyJob(node, room, { state: "waiting", waitReason: "no_worker" });
 
-  const page = later(await chromium.open(`${node.http}/console#agents`));
+  const page = later(await openConsole(chromium, node, "#agents"));
   const shows = (table, key, text) =>
     until(`the console to show ${text}`, async () => {
       const row = `table[aria-label="${table}"] tr[data-key="${key}"]`;

@@ -9,7 +9,7 @@ import { WebhookReceiver } from "livekit-server-sdk";
 import { Backend, UNLIMITED, configure, latch, status } from "../../harness/callbacks.mjs";
 import { Chatter, backendToken, chatToken, enroll, newCmid, ok, privately, rest, text, words } from "../../harness/chat.mjs";
 import { download, sha256, upload } from "../../harness/files.mjs";
-import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
+import { KEY, ROOT, SDK_ENV, SECRET } from "../../harness/node.mjs";
 import { freeBase } from "../../harness/ports.mjs";
 import { PYTHON } from "../../harness/puppet.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
@@ -301,7 +301,7 @@ scenario("livekit-server-sdk and livekit-api accept the signature, and refuse it
   assert.ok(received.every(({ id, createdAt }) => id && createdAt > 0n));
   for (const { body, authorization } of changed) await assert.rejects(receiver.receive(body, authorization), /sha256/);
 
-  const python = (calls) => spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", input: calls.map((call) => JSON.stringify(call)).join("\n") });
+  const python = (calls) => spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", env: SDK_ENV, input: calls.map((call) => JSON.stringify(call)).join("\n") });
   assert.deepEqual(JSON.parse(python(backend.raw).stdout), expected);
   assert.match(python([changed[2]]).stderr, /hash mismatch/);
 });

@@ -4,6 +4,7 @@ import { strict as assert } from "node:assert";
 
 import { Backend, configure, subscription } from "../../harness/callbacks.mjs";
 import { Chatter, enroll } from "../../harness/chat.mjs";
+import { openConsole } from "../../harness/console.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
@@ -80,7 +81,7 @@ extended("the console shows backlogs and the causes of failures, sends a test an
   await later(await Chatter.connect(node, "ada")).send("bob", "hello");
   await subscription(node, "archive", ({ paused }) => paused);
 
-  const page = await chromium.open(`${node.http}/console#callbacks`, { width: 1280, height: 860 });
+  const page = await openConsole(chromium, node, "#callbacks", { width: 1280, height: 860 });
   later({ page, identity: "operator", close: () => page.close() });
   const press = (label, within = "body") => until(`${label} to be pressed`, () => page.$$eval(`${within} button`, (buttons, label) => {
     const button = buttons.find((one) => one.innerText === label && !one.disabled);

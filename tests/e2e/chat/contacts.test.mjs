@@ -1,4 +1,4 @@
-// Finding people, calls, invitation links and reports over the API, on three nodes without `--dev`.
+// Finding people, calls, invitation links and reports over the API, on three nodes.
 
 import { strict as assert } from "node:assert";
 import { after, before } from "node:test";
@@ -7,7 +7,7 @@ import { Chatter, backendToken, chatToken, enroll, ok, privately, rest, text } f
 import { Cluster } from "../../harness/cluster.mjs";
 import { codeBlocks, shell } from "../../harness/guide.mjs";
 import { StoaNode } from "../../harness/node.mjs";
-import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { scenario, stage } from "../../harness/scenario.mjs";
 import { Signal } from "../../harness/signal.mjs";
 import { until } from "../../harness/wait.mjs";
 
@@ -163,7 +163,7 @@ scenario("a report keeps what was said, and only moderators see and close it", s
 });
 
 scenario("an operator turns calls off, and lets strangers be found", shared, async ({ later }) => {
-  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: "devkey: secret" }, config: 'bind = "127.0.0.1"\nchat.calls_disabled = true\nchat.findable_by_default = true' });
+  const node = await StoaNode.start({ config: "chat.calls_disabled = true\nchat.findable_by_default = true" });
   later({ close: () => node.stop() });
   await enroll(node, ["teacher", "pupil"]);
   await as("pupil", "PATCH", "/profile", { name: "First Row" }, node);
@@ -175,7 +175,8 @@ scenario("an operator turns calls off, and lets strangers be found", shared, asy
 });
 
 scenario("the examples of the manual's pages on calls and reports run", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  // They make their tokens with `stoa token --dev`.
+  const node = await StoaNode.start({ dev: true });
   later({ close: () => node.stop() });
   const run = (page) => shell(`curl() { command curl --fail-with-body --silent "$@" && echo; }\n${codeBlocks(`docs/chat/${page}`, "sh")[0]}`, node);
 
@@ -183,7 +184,7 @@ scenario("the examples of the manual's pages on calls and reports run", shared, 
   assert.match(await run("reports.md"), /"text":"Buy now"/);
 });
 
-extended("a call whose node dies is missed all the same", shared, async ({ later }) => {
+scenario("a call whose node dies is missed all the same", shared, async ({ later }) => {
   const { teacher, pupil } = await school();
   const [first, second] = shared.cluster.all;
   const phone = later(await Chatter.connect(second, pupil, { device: "phone" }));

@@ -9,7 +9,7 @@ import { KEY, SECRET } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const shared = stage();
+const shared = stage({ node: { config: "chat.sign_up = true" } });
 const people = (room, ...names) => names.map((name) => `${name}.${room}`);
 const part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
 const now = () => Math.floor(Date.now() / 1_000);

@@ -7,7 +7,7 @@ import { StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const shared = stage();
+const shared = stage({ node: { config: "chat.sign_up = true" } });
 const people = (room, ...names) => names.map((name) => `${name}.${room}`);
 const LONG_AGO = 1_500_000_000_000;
 /** Rows of one request, at most. */
@@ -176,7 +176,7 @@ scenario("the device policy is a setting of the installation", shared, async ({ 
 
 scenario("the bounds of chat are configuration", shared, async ({ room, later }) => {
   const limits = "frame_bytes = 8192\nsends_per_second = 1\nsends_burst = 3\nlogins_per_minute = 2\nrest_per_second = 1\n";
-  const node = await StoaNode.start({ config: `[chat.limits]\n${limits}` });
+  const node = await StoaNode.start({ config: `chat.sign_up = true\n[chat.limits]\n${limits}` });
   later({ close: () => node.stop() });
   const [a, b] = people(room, "ana", "ben");
   await signUp(node, a);

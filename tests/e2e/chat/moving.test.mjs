@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { Chatter, backendToken, enroll, logIn, newCmid, ok, privately, rest, signUp, text, words } from "../../harness/chat.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 
-const shared = stage();
+const shared = stage({ node: { config: "chat.sign_up = true" } });
 const people = (room, ...names) => names.map((name) => `${name}.${room}`);
 const LONG_AGO = 1_500_000_000_000;
 const token = backendToken();

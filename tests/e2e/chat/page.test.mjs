@@ -1,4 +1,4 @@
-// The messages page without `--dev`: New, the unread line, calls, emoji, reports and the account.
+// The messages page: New, the unread line, calls, emoji, reports and the account.
 
 import { strict as assert } from "node:assert";
 import { mkdirSync } from "node:fs";
@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { assertAccessible } from "../../harness/accessibility.mjs";
 import { backendToken, chatToken, logIn, ok, privately, signUp, text } from "../../harness/chat.mjs";
 import { Person } from "../../harness/messages-page.mjs";
-import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
+import { ROOT } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const config = `bind = "127.0.0.1"\nkeys = { ${KEY} = "${SECRET}" }\nchat = { sign_up = true, findable_by_default = true }`;
-const shared = stage({ node: { dev: false, config }, chromium: true });
+const config = "chat = { sign_up = true, findable_by_default = true }";
+const shared = stage({ node: { config }, chromium: true });
 const DESKTOP = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 780 };
 const OUT = join(ROOT, "tests/out");

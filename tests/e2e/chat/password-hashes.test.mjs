@@ -33,7 +33,7 @@ const BCRYPT_OF_NOTHING = "$2b$04$O987HDxzY2iR2cL0.qzRDuqPCyHy2RnUrnknfvltECbp4v
 const PBKDF2_OF_NOTHING = "pbkdf2_sha256$1000$salt$lPtWrz6iLl0+0bBUCFsTbKMBt12LQGyALEiUefJzh8Y=";
 const BCRYPT_OF_72_X = "$2b$04$sWnpxEvVjzEkt2U5FImV4e.ce2bKpuhxp2xyQiw68r0taHxpxTIKm";
 
-const shared = stage({ node: { config: "chat.limits.failed_logins_per_minute = 1000" } });
+const shared = stage({ node: { config: "chat.sign_up = true\nchat.limits.failed_logins_per_minute = 1000" } });
 
 async function importAccounts(node, accounts) {
   return (await ok(node, "POST", "/accounts/import", { token: backendToken(), body: { accounts } })).accounts;

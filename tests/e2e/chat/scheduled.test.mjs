@@ -6,7 +6,7 @@ import { after } from "node:test";
 import { Backend, section } from "../../harness/callbacks.mjs";
 import { Chatter, chatToken, enroll, newCmid, ok, privately, rest, text, words } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const HOUR_MS = 3_600_000;
@@ -78,7 +78,7 @@ scenario("a bad time and a full list are refused, the latter before the log", sh
   assert.equal(await metric("stoa_im_scheduled_refused_total"), 1);
 });
 
-extended("each scheduled message is sent once although the leader dies among them", {}, async ({ later }) => {
+scenario("each scheduled message is sent once although the leader dies among them", {}, async ({ later }) => {
   const cluster = later(await Cluster.start(3));
   await enroll(cluster.all[0], ["ann", "ben"]);
   const leader = cluster.nodes.get(await cluster.leader());
@@ -89,7 +89,7 @@ extended("each scheduled message is sent once although the leader dies among the
   const start = Date.now() + 3_000;
   const token = chatToken({ sub: "backend", imAdmin: true });
   for (const [index, one] of said.entries()) {
-    await ok(survivor, "POST", "/scheduled?as=ann", { token, body: schedule("ben", one, start + 200 * index) });
+    await ok(survivor, "POST", "/scheduled?as=ann", { token, body: schedule("ben", one, start + 100 * index) });
   }
   await ben.push("message");
   await leader.end("SIGKILL");

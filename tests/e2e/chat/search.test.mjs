@@ -97,7 +97,7 @@ scenario("a node rebuilds its index after a crash and without its folder, and de
   assert.equal(existsSync(folder(node)), false);
 });
 
-extended("a node that is restored from a backup indexes what the backup has", {}, async ({ later }) => {
+scenario("a node that is restored from a backup indexes what the backup has", {}, async ({ later }) => {
   const { node, ada } = await startWithAda(later);
   const backup = join(node.data, "backup");
   await ada.send("bob", "mill before");
@@ -105,7 +105,7 @@ extended("a node that is restored from a backup indexes what the backup has", {}
   await ada.send("bob", "mill after");
 
   const data = await mkdtemp(join(tmpdir(), "stoa-e2e-"));
-  await stoa("restore", "--dev", "--data", join(data, "data"), backup);
+  await stoa("restore", "--data", join(data, "data"), backup);
   const restored = await start(later, { data });
   await indexed(restored);
   assert.deepEqual([await find(restored, "mill"), await searches(restored, "index")], [["mill before"], 1]);

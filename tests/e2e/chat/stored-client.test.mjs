@@ -94,12 +94,12 @@ scenario("a restore from a backup resets the sync of every device", {}, async ({
   const sync = ({ userSeq = "0", heads = "" }) => as("ann", "GET", `/sync?${new URLSearchParams({ userSeq, heads })}`, undefined, node);
   await say("kept");
   const [backup, restored] = [join(node.data, "backup.stoa"), join(node.data, "restored")];
-  await stoa("backup", "--dev", "--url", node.http, backup);
+  await stoa("backup", "--url", node.http, backup);
   await say("lost");
   const before = await sync({});
 
   await node.end("SIGKILL");
-  await stoa("restore", "--dev", backup, "--data", restored);
+  await stoa("restore", backup, "--data", restored);
   node.args[node.args.indexOf("--data") + 1] = restored;
   await node.spawn();
   await say("has the number of the lost one");

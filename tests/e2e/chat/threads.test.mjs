@@ -4,6 +4,7 @@ import { strict as assert } from "node:assert";
 
 import { Chatter, backendToken, chatToken, enroll, newCmid, ok, privately, rest, text, words } from "../../harness/chat.mjs";
 import { codeBlocks, shell } from "../../harness/guide.mjs";
+import { StoaNode } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 
 const shared = stage();
@@ -66,9 +67,12 @@ scenario("threads are listed, read and followed over REST", shared, async () => 
   assert.equal(stranger.body.name, "ConversationNotFound");
 });
 
-scenario("the example of the manual's page runs", shared, async () => {
+scenario("the example of the manual's page runs", shared, async ({ later }) => {
+  // It makes its token with `stoa token --dev`.
+  const node = await StoaNode.start({ dev: true });
+  later({ log: node.log, close: () => node.stop() });
   const [example] = codeBlocks("docs/chat/threads.md", "sh");
-  const printed = await shell(`curl() { command curl --fail-with-body --silent "$@" && echo; }\n${example}`, shared.node);
+  const printed = await shell(`curl() { command curl --fail-with-body --silent "$@" && echo; }\n${example}`, node);
   assert.match(printed, /"lastSender":"bob".*"unread":"1"/);
   assert.match(printed, /"text":"Coming\?"/);
 });

@@ -4,6 +4,7 @@ import { strict as assert } from "node:assert";
 import { createHmac, randomBytes } from "node:crypto";
 
 import { backendToken, Chatter, ok, privately, rest } from "../../harness/chat.mjs";
+import { openConsole } from "../../harness/console.mjs";
 import { create, describe, download, patch, sha256, tus, upload } from "../../harness/files.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -152,7 +153,7 @@ extended("the console shows files and failures, uploads a test, and deletes a fi
   const [ada] = await people(node, "ada");
   const { id } = await upload(node, ada.token, "minutes", "minutes.txt");
   await assert.rejects(upload(node, ada.token, Buffer.from("\xff\xd8\xff\xe1\x40\x00Exif", "latin1"), "broken.jpg"), { status: 422 });
-  const page = await shared.chromium.open(`${node.http}/console#files`);
+  const page = await openConsole(shared.chromium, node, "#files");
   later({ page, identity: "operator", close: () => page.close() });
   const reads = (words, selector) => until(`the operator to read ${words}`, async () => (await page.$eval(selector, (element) => element.innerText)).includes(words));
   const press = (label, within = "") => page.locator(`${within} button::-p-text(${label})`).click();

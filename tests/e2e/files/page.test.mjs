@@ -13,7 +13,7 @@ import { quadrants, Samples } from "../../harness/samples.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { config: "chat.sign_up = true" }, chromium: true });
 const samples = new Samples();
 after(() => samples.close());
 

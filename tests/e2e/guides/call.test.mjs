@@ -14,7 +14,7 @@ import { grows, until } from "../../harness/wait.mjs";
 const GUIDE = "docs/guides/call.md";
 const MARKUP_NAME = "<b>Ben</b>";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { dev: true }, chromium: true });
 
 /** Starts the example by the guide's commands, and returns its origin. */
 async function startExample(commands, later) {

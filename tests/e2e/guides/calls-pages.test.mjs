@@ -14,7 +14,7 @@ import { grows, until } from "../../harness/wait.mjs";
 
 const ROOM = "standup";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { dev: true }, chromium: true });
 
 const service = () => new RoomServiceClient(shared.node.http, KEY, SECRET);
 
@@ -177,7 +177,7 @@ scenario("webhooks.md: the receiver prints signed events and refuses others", sh
   const postUnsigned = () => fetch(`http://127.0.0.1:${port}/webhook`, { method: "POST", body: '{"event":"x"}' });
   assert.equal((await until("the receiver to listen", postUnsigned)).status, 401);
 
-  const node = await StoaNode.start({ config: config.replace("3001", port) });
+  const node = await StoaNode.start({ dev: true, config: config.replace("3001", port) });
   later({ close: () => node.stop() });
   later(await shared.chromium.join(node, ROOM, "ada"));
   await until("both events", () => receiver.printed.includes("participant_joined"));

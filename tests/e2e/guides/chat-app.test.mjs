@@ -20,7 +20,7 @@ const NODE_FLAGS = globalThis.WebSocket ? [] : ["--experimental-websocket"];
 /** The messages that the client fetches at first. */
 const FIRST_PAGE = 50;
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { dev: true }, chromium: true });
 
 /** A copy of the example as it is after `npm install`, made of packages that the tests have already. */
 async function installedClone(node) {
@@ -224,7 +224,7 @@ scenario("the back end of the callbacks' page refuses spam", {}, async ({ later 
   const [code] = codeBlocks("docs/chat/callbacks.md", "js");
   const [config] = codeBlocks("docs/chat/callbacks.md", "toml");
   // On a busy machine, the default timeout would let the message pass.
-  const node = await StoaNode.start({ config: `${config.replace("3001", port)}timeout_ms = 5000\n` });
+  const node = await StoaNode.start({ dev: true, config: `${config.replace("3001", port)}timeout_ms = 5000\n` });
   later({ close: () => node.stop() });
   later(await startProgram(node, "review.mjs", code.replace("3001", port)));
   await until("the back end to listen", () => fetch(`http://127.0.0.1:${port}/`, { method: "POST", body: "{}" }));

@@ -21,7 +21,7 @@ const GUIDE = "docs/guides/from-livekit.md";
 const EXAMPLE = "examples/from-livekit";
 
 const run = promisify(execFile);
-const shared = stage();
+const shared = stage({ node: { dev: true } });
 
 /** The guide's commands run in a copy of the example, from where the program has another relative path. */
 const inCopy = (commands) => commands.replace("npm install\n", "").replaceAll("../../target/", "target/");
@@ -73,7 +73,7 @@ scenario("a node with the translated configuration records a room for the server
 
 extended("open rooms stay on their server and new ones move, in both directions", shared, async ({ later }) => {
   const old = shared.node;
-  const stoa = await StoaNode.start();
+  const stoa = await StoaNode.start({ dev: true });
   later({ close: () => stoa.stop() });
 
   const folder = await installExample("from-livekit", stoa.data);

@@ -15,7 +15,7 @@ import { Backend } from "../library/kit/mps.mjs";
 const PAGE = "docs/guides/from-tencent.md";
 const [install, moveVideo, publish, importChat, readChat, ...untried] = codeBlocks(PAGE, "sh");
 
-const shared = stage({ node: { env: EAGER, config: codeBlocks(PAGE, "toml")[0] } });
+const shared = stage({ node: { dev: true, env: EAGER, config: codeBlocks(PAGE, "toml")[0] } });
 const video = film("harbour.mp4", { seconds: 2, size: "160x90" });
 
 /** Saves the guide's block in `language` as the reader does. */

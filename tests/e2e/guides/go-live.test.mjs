@@ -19,7 +19,7 @@ const PAGE = "docs/guides/go-live.md";
 const WIDTH = 640;
 const [publish, probe, startRecording, stopRecording, download, sign, ...untried] = codeBlocks(PAGE, "sh");
 
-const shared = stage({ node: { env: EAGER }, chromium: true });
+const shared = stage({ node: { dev: true, env: EAGER }, chromium: true });
 
 /** Runs the guide's encoder until it is closed; `url` replaces the one that it publishes to. */
 function startEncoder(node, url = "rtmp://127.0.0.1:1935/live/show") {
@@ -80,7 +80,7 @@ extended("the guide's stream is watched in every way, recorded, and signed for",
 
 scenario("a node with the guide's keys admits only the URLs that its code signs", shared, async ({ later }) => {
   const [config] = codeBlocks(PAGE, "toml");
-  const node = await StoaNode.start({ dev: false, config, env: { STOA_KEYS: "devkey: secret" }, args: ["--bind", "127.0.0.1"] });
+  const node = await StoaNode.start({ config });
   later({ close: () => node.stop() });
 
   const code = forNode(codeBlocks(PAGE, "js")[0], node);

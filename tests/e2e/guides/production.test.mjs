@@ -11,7 +11,7 @@ import { test } from "node:test";
 import { assertQuotedFrom, codeBlocks } from "../../harness/guide.mjs";
 import { ROOT, STOA } from "../../harness/node.mjs";
 import { freeBase } from "../../harness/ports.mjs";
-import { extended } from "../../harness/scenario.mjs";
+import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const GUIDE = "docs/guides/production.md";
@@ -127,7 +127,7 @@ test("the guide to production shows the example's files as they are", () => {
   assertQuotedFrom(GUIDE, "yaml", [`${EXAMPLE}/prometheus.yml`]);
 });
 
-extended("the guide to production grows a node into a cluster that outlives a crash", {}, async ({ later }) => {
+scenario("the guide to production grows a node into a cluster that outlives a crash", {}, async ({ later }) => {
   const terminal = later(await Terminal.open());
   const local = (port, path) => `http://127.0.0.1:${terminal.ports.get(port)}${path}`;
 

@@ -10,17 +10,14 @@ import { test } from "node:test";
 
 import { assertQuotedFrom } from "../../harness/guide.mjs";
 import { EAGER, film, LibraryClient, scratch } from "../../harness/library.mjs";
-import { ROOT } from "../../harness/node.mjs";
+import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until, within } from "../../harness/wait.mjs";
 
 const PAGE = "docs/guides/video-site.md";
 const EXAMPLE = "examples/video-site";
 
-const shared = stage({
-  node: { dev: false, args: ["--bind", "127.0.0.1"], env: { ...EAGER, STOA_KEYS: "devkey: secret" } },
-  chromium: true,
-});
+const shared = stage({ node: { env: EAGER }, chromium: true });
 
 /** Starts a copy of the example with the tests' packages, and returns its URL. */
 async function startSite(later) {
@@ -28,7 +25,7 @@ async function startSite(later) {
   await cp(join(ROOT, EXAMPLE), cwd, { recursive: true, filter: (path) => !path.endsWith("node_modules") });
   await symlink(join(ROOT, "tests/node_modules"), join(cwd, "node_modules"));
 
-  const env = { STOA_URL: shared.node.http, PORT: "0" };
+  const env = { STOA_URL: shared.node.http, API_KEY: KEY, API_SECRET: SECRET, PORT: "0" };
   const child = spawn(process.execPath, ["server.mjs"], { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
   later({ close: async () => child.kill() });
 

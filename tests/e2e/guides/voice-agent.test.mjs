@@ -11,7 +11,7 @@ import { onlyJob } from "../../harness/agents.mjs";
 import { runModule, serveInShell } from "../../harness/example.mjs";
 import { assertQuotedFrom, codeBlocks, forNode, shell } from "../../harness/guide.mjs";
 import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
-import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken } from "../../harness/token.mjs";
 import { call, registered } from "../../harness/voice-agents.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -20,7 +20,7 @@ const GUIDE = "docs/guides/voice-agent.md";
 const MANUAL = "docs/calls/agents.md";
 const EXAMPLE = "examples/voice-agent";
 
-const shared = stage();
+const shared = stage({ node: { dev: true } });
 
 /** Starts a worker by the guide's commands, in the environment that `cargo xtask test` has installed. */
 async function startWorker(later, edit = (source) => source) {
@@ -64,7 +64,7 @@ scenario("the agent greets, answers speech and text, and is there again after a 
   assert.equal((await service.listParticipants(room)).length, 2);
 });
 
-extended("a named agent comes by a token, and another worker replaces it when it is killed", shared, async ({ later }) => {
+scenario("a named agent comes by a token, and another worker replaces it when it is killed", shared, async ({ later }) => {
   const { node } = shared;
   const [before, after] = codeBlocks(GUIDE, "diff")[0].trim().split("\n").map((line) => line.slice(1));
   const named = (source) => source.replace(before, after);

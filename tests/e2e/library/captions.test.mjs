@@ -12,7 +12,7 @@ import { after } from "node:test";
 
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, LibraryClient, film, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, film, scratch } from "../../harness/library.mjs";
 import { ROOT } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -41,7 +41,7 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 after(() => server.close().closeAllConnections());
 const origin = `http://127.0.0.1:${server.address().port}`;
 
-const deaf = { ...EAGER, STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__KEYS: JSON.stringify([PLAY_KEY]), STOA_MEDIA__SPEECH__PROGRAM: "no-such-engine" };
+const deaf = { ...EAGER, ...LOCAL_URLS, STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__KEYS: JSON.stringify([PLAY_KEY]), STOA_MEDIA__SPEECH__PROGRAM: "no-such-engine" };
 const env = { ...deaf, STOA_MEDIA__SPEECH__SERVER_URL: origin };
 const shared = stage({ node: { env } });
 const client = () => new LibraryClient(shared.node);

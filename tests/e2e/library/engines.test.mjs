@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { after } from "node:test";
 
 import { run, scratch } from "../../harness/library.mjs";
-import { STOA } from "../../harness/node.mjs";
+import { STOA, WITH_KEY } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 
 const FACE_MODEL = { name: "face_detection_yunet_2023mar.onnx", bytes: 232_589 };
@@ -31,7 +31,8 @@ const models = join(scratch, "models");
 const shared = stage({ node: { config: `[media.speech]\nfolder = "${models}"\n[media.language]\nserver_url = "http://${host}"\n` } });
 
 /** Runs a command with the node's configuration. A failure has a `code`. */
-const stoa = (...args) => run(STOA, [...args, "--dev", "--config", join(shared.node.data, "stoa.toml")], { cwd: scratch }).catch((failed) => failed);
+const stoa = (...args) =>
+  run(STOA, [...args, "--config", join(shared.node.data, "stoa.toml")], { cwd: scratch, env: { ...process.env, ...WITH_KEY } }).catch((failed) => failed);
 
 scenario("a wrong file, a broken download and a refusal install nothing, and each is named", shared, async () => {
   const mirror = `http://ada:hidden@${host}`;

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 
 import { sha256 } from "../../harness/files.mjs";
-import { EAGER, ffmpeg, ffprobe, film, libraryToken, scratch } from "../../harness/library.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { EAGER, LOCAL_URLS, ffmpeg, ffprobe, film, libraryToken, scratch } from "../../harness/library.mjs";
+import { StoaNode } from "../../harness/node.mjs";
 import { packagedByShaka } from "../../harness/playback.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -29,7 +29,7 @@ path = "${INBOX}"
 keys = ["other"]
 `;
 
-const shared = stage({ node: { env: EAGER, config: CONFIG } });
+const shared = stage({ node: { env: { ...EAGER, ...LOCAL_URLS }, config: CONFIG } });
 const client = () => new IngestClient(shared.node);
 const short = film("short.mp4", { seconds: 3 });
 
@@ -71,7 +71,7 @@ scenario("a file that changes during its fetch begins again", shared, async ({ l
 });
 
 scenario("a link that leads to a private address is refused with the reason", shared, async ({ later }) => {
-  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}` }, config: 'bind = "127.0.0.1"\n[rtc]\nnode_ips = ["127.0.0.1"]' });
+  const node = await StoaNode.start();
   later({ close: () => node.stop() });
   const [library, server] = [new IngestClient(node, libraryToken("write")), later(await origin({}))];
   await library.untilServing();
@@ -103,7 +103,7 @@ scenario("an endless stream, a huge file and a dead link each end with a named f
 });
 
 scenario("a stream that trickles for ever ends at the time limit", shared, async ({ later }) => {
-  const node = await StoaNode.start({ env: { STOA_LIBRARY__SOURCES__FETCH_S_MAX: "1" } });
+  const node = await StoaNode.start({ env: { ...LOCAL_URLS, STOA_LIBRARY__SOURCES__FETCH_S_MAX: "1" } });
   later({ close: () => node.stop() });
   const server = later(await origin({ "/radio": (_, response) => response.write("x") }));
   assert.equal(await new IngestClient(node).faultOf({ url: `${server.url}/radio` }), "Endless");

@@ -7,12 +7,12 @@ import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { basename, join } from "node:path";
 
-import { EAGER, LibraryClient, THOROUGH, ffmpeg, ffprobe, film, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, THOROUGH, ffmpeg, ffprobe, film, scratch } from "../../harness/library.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { assertPlanted, faultyFilm } from "./faults.mjs";
 
 mkdirSync(join(scratch, "reports"));
-const shared = stage({ node: { env: EAGER, config: `[[library.sources.folders]]\nname = "films"\npath = "${scratch}"\n` } });
+const shared = stage({ node: { env: { ...EAGER, ...LOCAL_URLS }, config: `[[library.sources.folders]]\nname = "films"\npath = "${scratch}"\n` } });
 const client = () => new LibraryClient(shared.node);
 const request = (path, step) => ({
   input: { object: { location: "films", path: basename(path) } },

@@ -9,14 +9,15 @@ import { join } from "node:path";
 
 import { Chatter, text } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, film, LibraryClient, scratch } from "../../harness/library.mjs";
+import { EAGER, film, LibraryClient, LOCAL_URLS, scratch } from "../../harness/library.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const WITHIN_MS = 60_000;
 const EXPORTS = join(scratch, "live-parts");
-const ENV = { ...EAGER, STOA_LIBRARY__RECORDINGS__ENABLED: "true" };
+const ENV = { ...EAGER, ...OPEN_STREAMS, ...LOCAL_URLS, STOA_LIBRARY__RECORDINGS__ENABLED: "true" };
 
 /** A stand-in for the classifier. It gives every JPEG its `score`, and fails while that is null. */
 async function classifier() {
@@ -224,7 +225,7 @@ extended("a stream at a URL is exported in shots, and its block bans nothing her
 });
 
 extended("bursts of likes on three nodes are the highlights of a uniform stream, also after an interruption", {}, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ dev: true, env: ENV })));
+  const cluster = later(await Cluster.start(3, () => ({ env: ENV })));
   await cluster.linked();
   const [origin] = cluster.all;
   const library = new LibraryClient(origin);
@@ -270,9 +271,9 @@ extended("bursts of likes on three nodes are the highlights of a uniform stream,
   assert.equal((await library.prepared(live.reel.video.asset)).state, "ready");
 });
 
-extended("after kill -9 of a stream's node, its likes are kept, and its pieces and its review go on", {}, async ({ room, later }) => {
+scenario("after kill -9 of a stream's node, its likes are kept, and its pieces and its review go on", {}, async ({ room, later }) => {
   const model = later(await classifier());
-  const cluster = later(await Cluster.start(3, () => ({ dev: true, env: ENV, sections: model.config })));
+  const cluster = later(await Cluster.start(3, () => ({ env: ENV, sections: model.config })));
   await cluster.linked();
   const stream = `user-${room}`;
   const [survivor, , origin] = cluster.all;

@@ -8,14 +8,15 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, LibraryClient, ffmpeg, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { PLANTED, assertPlanted, faultyFilm } from "./faults.mjs";
 
 const EXPORTS = join(scratch, "exports");
 mkdirSync(EXPORTS);
-const shared = stage({ node: { env: EAGER, config: `[[library.sources.folders]]\nname = "out"\npath = "${EXPORTS}"\n` } });
+const shared = stage({ node: { env: { ...EAGER, ...OPEN_STREAMS, ...LOCAL_URLS }, config: `[[library.sources.folders]]\nname = "out"\npath = "${EXPORTS}"\n` } });
 const client = () => new LibraryClient(shared.node);
 const WITHIN_MS = 180_000;
 
@@ -204,8 +205,8 @@ scenario("a wrong request is refused by its field, and a token that may only upl
   assert.equal((await client().send("GET", "/v1/streams/show/tasks/LT_0")).status, 404);
 });
 
-extended("another node takes a live task over after kill -9, and the dead node's file arrives when it is back", {}, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ dev: true, env: EAGER })));
+scenario("another node takes a live task over after kill -9, and the dead node's file arrives when it is back", {}, async ({ room, later }) => {
+  const cluster = later(await Cluster.start(3, () => ({ env: { ...EAGER, ...OPEN_STREAMS } })));
   const create = () => new LibraryClient(cluster.all[0]).ask("POST", `/v1/streams/${room}/tasks`, { inspect: {}, record: {}, startWithin: "10min", resumeWithin: "10min" }, { "idempotency-key": room });
   const task = await until("the cluster to take tasks", create);
   const { node: first } = await becomes(new LibraryClient(cluster.all[0]), task, "a node to hold the task", ({ node }) => node);

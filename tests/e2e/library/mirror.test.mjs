@@ -24,8 +24,8 @@ const shared = stage({
       "/vod/private.mp4": (request, response) => (request.url.endsWith("?sign=ok") ? file("talk.mp4")(request, response) : response.writeHead(403).end()),
       "*": (_, response) => response.writeHead(200, { "content-type": "text/html" }).end("<h1>Not here</h1>"),
     });
-    const config = `bind = "127.0.0.1"\n[library]\nprivate_networks = true\n[library.mirror]\nurl = "${old.url}/vod/"\n`;
-    return { dev: false, config, env: { ...EAGER, STOA_KEYS: "devkey: secret" } };
+    const config = `[library]\nprivate_networks = true\n[library.mirror]\nurl = "${old.url}/vod/"\n`;
+    return { config, env: EAGER };
   },
 });
 after(() => old?.close());

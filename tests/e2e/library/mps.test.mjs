@@ -9,8 +9,8 @@ import { after } from "node:test";
 
 import tencent from "tencentcloud-sdk-nodejs-mps";
 
-import { EAGER, LibraryClient, ffmpeg, ffprobe, film, libraryToken, scratch } from "../../harness/library.mjs";
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, ffprobe, film, libraryToken, scratch } from "../../harness/library.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Store } from "../live/kit/store.mjs";
@@ -40,7 +40,7 @@ const shared = stage({
       "/v1/audio/transcriptions": JSON.stringify({ language: "english", segments: [{ start: 0, end: 2, text: "A tone." }] }),
     });
     const bucket = `name = "films"\nbucket = "${Bucket}"\nendpoint = "${store.url}"\nregion = "us-east-1"\naccess_key = "key"\nsecret_key = "secret"`;
-    return { env: EAGER, config: `[media.speech]\nserver_url = "${backend.url}"\n[[library.sources.buckets]]\n${bucket}\n` };
+    return { env: { ...EAGER, ...OPEN_STREAMS, ...LOCAL_URLS }, config: `[media.speech]\nserver_url = "${backend.url}"\n[[library.sources.buckets]]\n${bucket}\n` };
   },
 });
 const mps = new MpsClient(shared);
@@ -352,7 +352,7 @@ scenario("failures have the API's codes, and finished tasks are listed page by p
     [["ModifyTranscodeTemplate", { Definition: 100010, Name: "mine" }], /^InvalidParameterValue.ModifyDefaultTemplate/],
     [["DescribeStreamLinkRegions"], /^UnsupportedOperation/],
   ]) assert.match(await mps.refusal(...call), expected);
-  const headers = { "x-tc-action": list[0], "x-tc-timestamp": "1700000000", authorization: "TC3-HMAC-SHA256 Credential=devkey/2023-11-14/mps/tc3_request, SignedHeaders=content-type;host, Signature=00" };
+  const headers = { "x-tc-action": list[0], "x-tc-timestamp": "1700000000", authorization: `TC3-HMAC-SHA256 Credential=${KEY}/2023-11-14/mps/tc3_request, SignedHeaders=content-type;host, Signature=00` };
   const old = await fetch(shared.node.http, { method: "POST", headers, body: "{}" });
   assert.deepEqual([old.status, (await old.json()).Response.Error.Code], [200, "AuthFailure.SignatureExpire"]);
 

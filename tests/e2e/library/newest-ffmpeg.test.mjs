@@ -10,8 +10,9 @@ import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { after } from "node:test";
 
-import { EAGER, LibraryClient, ffmpeg, ffprobe, film, run, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, ffprobe, film, run, scratch } from "../../harness/library.mjs";
 import { newestFfmpegPath } from "../../harness/newest-ffmpeg.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { Site, readClock, recordingIs } from "../../harness/pages.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -32,7 +33,7 @@ const config = `[[library.sources.folders]]\nname = "files"\npath = "${scratch}"
   [media.speech]\nserver_url = "http://127.0.0.1:${speech.address().port}/v1"
   [[media.renditions.ladder]]\nheight = 72\nbitrate_kbps = 100
   [[media.renditions.ladder]]\nheight = 64\nbitrate_kbps = 100`;
-const shared = stage({ node: { config, env: { ...EAGER, PATH: newestFfmpegPath() } } });
+const shared = stage({ node: { config, env: { ...EAGER, PATH: newestFfmpegPath(), ...OPEN_STREAMS, ...LOCAL_URLS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
 const library = () => new LibraryClient(shared.node);
 
 const SIZE = "160x90";

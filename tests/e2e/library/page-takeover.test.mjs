@@ -6,10 +6,10 @@ import { existsSync } from "node:fs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER, LibraryClient } from "../../harness/library.mjs";
 import { Site, descendants, isRunning, readClock, recordingIs } from "../../harness/pages.mjs";
-import { extended } from "../../harness/scenario.mjs";
+import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-extended("a browser that dies comes back, and after kill -9 of the node another adds to the same asset", {}, async ({ later }) => {
+scenario("a browser that dies comes back, and after kill -9 of the node another adds to the same asset", {}, async ({ later }) => {
   const site = later(await Site.start({ script: "fetch('/shown')" }));
   const env = { ...EAGER, STOA_LIBRARY__PRIVATE_NETWORKS: "true", STOA_MEDIA__PAGES__PIECE_S: "1", STOA_MEDIA__PAGES__LOAD_TIMEOUT_S: "170" };
   const cluster = later(await Cluster.start(3, (id) => ({ env: { ...env, STOA_MEDIA__PAGES__ENABLED: `${id !== 1}` } })));

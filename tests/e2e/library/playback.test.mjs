@@ -16,8 +16,7 @@ const SIGNING_KEY = "a-key-for-the-library";
 const BLOCK = "000102030405060708090a0b0c0d0e0f";
 const VIDEO = "testsrc2=s=160x96:r=25,fade=in:0:40";
 const EXPORTS = join(scratch, "exports");
-const settings = (play = "") => `bind = "127.0.0.1"
-[library]
+const settings = (play = "") => `[library]
 private_networks = true
 [[library.sources.folders]]
 name = "exports"
@@ -27,7 +26,7 @@ keys = ["${SIGNING_KEY}"]
 segment_s = 1
 ${play}`;
 mkdirSync(EXPORTS);
-const shared = stage({ node: { dev: false, config: settings(), env: { ...EAGER, STOA_KEYS: "devkey: secret" } } });
+const shared = stage({ node: { config: settings(), env: EAGER } });
 const library = () => new LibraryClient(shared.node);
 
 const once = (make, made) => () => (made ??= make());

@@ -5,13 +5,15 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { join } from "node:path";
 
+import { openConsole } from "../../harness/console.mjs";
 import { EAGER, ffmpeg, film, LibraryClient, scratch } from "../../harness/library.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { passOn } from "../live/kit/stream.mjs";
 
 const SECONDS = 20;
-const env = { ...EAGER, STOA_LIBRARY__PLAY__REFERERS: '["127.0.0.1"]' };
+const env = { ...EAGER, ...OPEN_STREAMS, STOA_LIBRARY__PLAY__REFERERS: '["127.0.0.1"]' };
 const shared = stage({ node: { env }, chromium: true });
 const library = () => new LibraryClient(shared.node);
 const source = () => (shared.source ??= film("harbour.mp4", { seconds: SECONDS, video: "testsrc2=s=160x90:r=5", audio: "sine=r=22050", more: ["-g", "5"] }));
@@ -137,7 +139,7 @@ extended("the player waits for a live stream, and plays it when it begins", shar
 });
 
 extended("an operator uploads, finds, edits, plays and inspects an asset in the console, on a phone", shared, async ({ later }) => {
-  const page = await shared.chromium.open(`${shared.node.http}/console#library`, { width: 360, height: 740 });
+  const page = await openConsole(shared.chromium, shared.node, "#library", { width: 360, height: 740 });
   later({ page, identity: "operator", close: () => page.close() });
   const reads = (words) => until(`the operator to read ${words}`, () => page.evaluate((words) => document.body.innerText.includes(words), words));
   const inSight = (selector, text) => until(`${text} to be there`, async () => {

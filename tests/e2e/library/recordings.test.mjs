@@ -8,14 +8,14 @@ import { RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER, ffmpeg, ffprobe, film, LibraryClient, scratch } from "../../harness/library.mjs";
-import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { endMix, goLive } from "../live/kit/egress.mjs";
 import { passOn } from "../live/kit/stream.mjs";
 
-const ENABLED = { ...EAGER, STOA_LIBRARY__RECORDINGS__ENABLED: "true", STOA_LIVE__PUSH__OPEN: "true" };
+const ENABLED = { ...EAGER, ...OPEN_STREAMS, STOA_LIBRARY__RECORDINGS__ENABLED: "true" };
 const DAYS = 3;
 const shared = stage({ node: { env: { ...ENABLED, STOA_LIVE__RECORDINGS_DAYS: `${DAYS}` } }, chromium: true });
 const folderOf = (node) => join(node.data, "data/recordings");
@@ -192,7 +192,7 @@ extended("the recording of a room is an asset with the room's name", shared, asy
   assert.deepEqual([asset.source, asset.context, asset.name.split(" ")[0]], ["call", id, room]);
 });
 
-extended("the piece of a killed node joins those of its successor in the right place", shared, async ({ room: stream, later }) => {
+scenario("the piece of a killed node joins those of its successor in the right place", shared, async ({ room: stream, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ env: ENABLED })));
   const [first, second] = [cluster.nodes.get(3), cluster.nodes.get(1)];
   const { start, stop } = await recorder(second);
@@ -220,7 +220,7 @@ extended("the piece of a killed node joins those of its successor in the right p
 });
 
 scenario("switched off, recordings stay out of the library and take no more space", shared, async ({ room: stream, later }) => {
-  const node = await StoaNode.start({ env: { STOA_LIBRARY__RECORDINGS__ENABLED: "false" } });
+  const node = await StoaNode.start({ env: { ...OPEN_STREAMS, STOA_LIBRARY__RECORDINGS__ENABLED: "false" } });
   later({ close: () => node.stop() });
   const { start, stop } = await recorder(node);
   await start(stream, { names: "{streamId}" });

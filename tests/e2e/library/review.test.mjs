@@ -9,6 +9,7 @@ import { after } from "node:test";
 import { operatorToken } from "../../harness/agents.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
+import { openConsole } from "../../harness/console.mjs";
 import { EAGER, ffmpeg, film, LibraryClient, libraryToken, scratch } from "../../harness/library.mjs";
 import { StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -30,8 +31,8 @@ const shared = stage({
     [classifier, blue, red] = await Promise.all([startClassifier(), endingIn("blue"), endingIn("red")]);
     mkdirSync(LOGS);
     const logs = `[[library.sources.folders]]\nname = "logs"\npath = "${LOGS}"\n`;
-    const config = `bind = "127.0.0.1"\n${classifier.config("/classify", "hold")}${ARCHIVE}${logs}`;
-    return { dev: false, config, env: { ...EAGER, STOA_KEYS: "devkey: secret" } };
+    const config = `${classifier.config("/classify", "hold")}${ARCHIVE}${logs}`;
+    return { config, env: EAGER };
   },
 });
 after(() => classifier?.close());
@@ -129,8 +130,8 @@ extended("a classifier that answers nonsense passes nothing, and one that is bus
 });
 
 extended("by the moderations API assets are marked or blocked, and no edit, key or other API gives a blocked one out", shared, async ({ later }) => {
-  const config = `bind = "127.0.0.1"\n${classifier.config("/v1/moderations", "ignore")}`;
-  const node = await StoaNode.start({ dev: false, config, env: { ...EAGER, STOA_KEYS: "devkey: secret" } });
+  const config = classifier.config("/v1/moderations", "ignore");
+  const node = await StoaNode.start({ config, env: EAGER });
   later({ close: () => node.stop() });
   const api = await client(node);
   const [marked, blocked] = [await api.upload(await endingIn("maroon")), await api.upload(red)];
@@ -207,7 +208,7 @@ async function frontOf(store) {
   return front;
 }
 
-extended("three nodes all refuse a blocked asset, and the bucket gets every event though it is away and its writer dies", {}, async ({ later }) => {
+scenario("three nodes all refuse a blocked asset, and the bucket gets every event though it is away and its writer dies", {}, async ({ later }) => {
   const store = later(await Seaweed.start());
   const front = later(await frontOf(store));
   const bucket = `[[library.sources.buckets]]\n${store.config({ name: "logs", endpoint: front.url })}`;
@@ -258,7 +259,7 @@ extended("an operator finds a blocked asset in the console, sees why, and overru
   await reviewedUpload(api, blue);
 
   const browser = later(await Browser.lightChromium());
-  const page = await browser.open(`${node.http}/console#library`, { width: 360, height: 740 });
+  const page = await openConsole(browser, node, "#library", { width: 360, height: 740 });
   const reads = (words) => until(`the operator to read ${words}`, () => page.evaluate((words) => document.body.textContent.includes(words), words));
   await reads("2 assets");
   await page.select('select[name="review"]', "blocked");

@@ -9,7 +9,7 @@ import { after, before } from "node:test";
 import { Cluster } from "../../harness/cluster.mjs";
 import { sha256 } from "../../harness/files.mjs";
 import { EAGER, film } from "../../harness/library.mjs";
-import { extended, scenario } from "../../harness/scenario.mjs";
+import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { allLinked, revive } from "../files/kit/guarantees.mjs";
 import { Store } from "../live/kit/store.mjs";
@@ -97,7 +97,7 @@ scenario("a lost disk's copy is replaced, and a node that missed a deletion catc
   await until("all copies to go", async () => (await holders(clients)).length === 0);
 });
 
-extended("on S3 another node finishes the fetch of a killed one; every node serves the film and keeps none of it", {}, async ({ later }) => {
+scenario("on S3 another node finishes the fetch of a killed one; every node serves the film and keeps none of it", {}, async ({ later }) => {
   await disks.cluster.close();
   const store = later(await Store.plan());
   await store.start();

@@ -68,7 +68,7 @@ scenario("on disks, other nodes finish the tasks of a killed leader, and whateve
   await killAmidTasks(later, {}, (leader) => leader);
 });
 
-extended("on S3, other nodes finish the tasks of a killed follower, and whatever is listed is whole", {}, async ({ later }) => {
+scenario("on S3, other nodes finish the tasks of a killed follower, and whatever is listed is whole", {}, async ({ later }) => {
   const store = later(await Store.plan());
   await store.start();
   const settings = { ENDPOINT: store.url, BUCKET: "lives", REGION: "us-east-1", ACCESS_KEY: "key", SECRET_KEY: "secret" };

@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { after } from "node:test";
 
-import { EAGER, LibraryClient, THOROUGH, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, THOROUGH, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
 import { StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -46,7 +46,7 @@ const shared = stage({
       access_key = "key"
       secret_key = "secret"`;
     shared.gate = await Gate.make();
-    return { config, env: { ...EAGER, ...shared.gate.env } };
+    return { config, env: { ...EAGER, ...LOCAL_URLS, ...shared.gate.env } };
   },
 });
 after(() => shared.store?.close());

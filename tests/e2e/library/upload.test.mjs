@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { sha256 } from "../../harness/files.mjs";
-import { EAGER, film, libraryToken, THOROUGH } from "../../harness/library.mjs";
+import { EAGER, film, libraryToken, LOCAL_URLS, THOROUGH } from "../../harness/library.mjs";
 import { ROOT, StoaNode } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { Volume } from "../../harness/volume.mjs";
@@ -16,7 +16,7 @@ import { filesIn, IngestClient, MB, origin, padded, sha256Of, tusUpload } from "
 
 const BYTES = THOROUGH ? 5_000 * MB : 40 * MB;
 
-const shared = stage({ node: { env: { ...EAGER, STOA_LIBRARY__INGEST__BYTES_MAX: `${BYTES}` } }, chromium: true });
+const shared = stage({ node: { env: { ...EAGER, STOA_LIBRARY__INGEST__BYTES_MAX: `${BYTES}`, ...LOCAL_URLS } }, chromium: true });
 const client = (token) => new IngestClient(shared.node, token);
 const short = film("short.mp4", { seconds: 2 });
 const metadata = (fields) => ({ "upload-metadata": Object.entries(fields).map(([key, value]) => `${key} ${btoa(value)}`).join(",") });
@@ -84,7 +84,7 @@ scenario("mistakes are refused with their cause, and an original is put only onc
 scenario("on a full disk uploads get 507 and a fetch fails as DiskFull; an upload reserves its length, and goes on once there is room", shared, async ({ later }) => {
   const volume = later(await Volume.create(12 * MB));
   const env = { STOA_LIBRARY__STORAGE__FOLDER: join(volume.path, "library"), STOA_LIBRARY__STORAGE__RESERVE_BYTES: `${2 * MB}` };
-  const node = await StoaNode.start({ env: { ...EAGER, ...env } });
+  const node = await StoaNode.start({ env: { ...EAGER, ...LOCAL_URLS, ...env } });
   later({ close: () => node.stop() });
   const [library, bytes] = [new IngestClient(node), randomBytes(6 * MB)];
   const server = later(await origin({ "/a.mp4": (_, response) => response.end(bytes) }));

@@ -15,7 +15,7 @@ let backend;
 const shared = stage({
   node: async () => {
     backend = await Backend.listen({ "/harbour.mp4": await readFile(await film("harbour.mp4", { seconds: 1, size: "160x90" })) });
-    return { dev: false, config: 'bind = "127.0.0.1"\n[library]\nprivate_networks = true\n', env: { ...EAGER, STOA_KEYS: "devkey: secret" } };
+    return { config: "library.private_networks = true", env: EAGER };
   },
 });
 const vod = new MpsClient(shared, "vod");

@@ -1,4 +1,4 @@
-// The cards of streams, their chats and their reminders, by the API and outside `--dev`.
+// The cards of streams, their chats and their reminders, by the API.
 
 import { strict as assert } from "node:assert";
 
@@ -11,7 +11,7 @@ import { until } from "../../harness/wait.mjs";
 import { hostToken, putCard, readCard, roomOf, rtmp, SIGNED_PLAY, signature } from "./kit/card.mjs";
 import { push } from "./kit/stream.mjs";
 
-const shared = stage({ node: { dev: false, env: SIGNED_PLAY, config: 'bind = "127.0.0.1"' } });
+const shared = stage({ node: { env: SIGNED_PLAY } });
 const SMALL = { size: "160x90", fps: 10 };
 
 const askPass = (node, stream, name) => rest(node, "POST", `/streams/${stream}/pass?${signature(stream)}`, { body: { name } });

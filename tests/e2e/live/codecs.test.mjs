@@ -2,13 +2,14 @@
 
 import { strict as assert } from "node:assert";
 
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, extendedStage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { endMix, goLive } from "./kit/egress.mjs";
 import { colours, probe } from "./kit/stream.mjs";
 
-const shared = extendedStage({ chromium: true });
+const shared = extendedStage({ node: { env: OPEN_STREAMS }, chromium: true });
 
 /** Left and right half of the video that is published. */
 const PAINTED = [[200, 30, 30], [30, 30, 200]];

@@ -256,7 +256,7 @@ extended("a minute of hls.js asks once, and WHEP and WHIP are asked about and ba
 extended("the examples of the manual admit, disconnect and ban", {}, async ({ later }) => {
   const port = `${await freeBase()}`;
   const blocks = (language) => codeBlocks("docs/streaming/control.md", language).join("").replace("3001", port);
-  const node = await StoaNode.start({ config: blocks("toml") });
+  const node = await StoaNode.start({ dev: true, config: blocks("toml") });
   later({ close: () => node.stop() });
   later(daemon([process.execPath, "--input-type=module", "--eval", blocks("js")], { stdio: ["ignore", "pipe", "pipe"] }));
   await until("the back end to listen", () => fetch(`http://127.0.0.1:${port}/`, { method: "POST", body: "{}" }));

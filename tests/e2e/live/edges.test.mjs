@@ -15,7 +15,7 @@ import { Cluster } from "../../harness/cluster.mjs";
 import { EDGE_KEY, metric, startEdge } from "../../harness/edge.mjs";
 import { codeBlocks } from "../../harness/guide.mjs";
 import { HttpsClient, selfSigned } from "../../harness/https.mjs";
-import { KEY, SECRET, STOA, StoaNode } from "../../harness/node.mjs";
+import { STOA, StoaNode, WITH_KEY } from "../../harness/node.mjs";
 import { freeBase } from "../../harness/ports.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
@@ -29,7 +29,6 @@ const INVALID_CONFIGURATION = 78;
 
 const liveSection = (edgeKeys = [EDGE_KEY], playKey = PLAY_KEY) =>
   `[live]\nedge_keys = ${JSON.stringify(edgeKeys)}\npush.open = true\nplay.keys = ["${playKey}"]\n`;
-const production = (config) => ({ config, dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}`, STOA_BIND: "127.0.0.1" } });
 
 /** Answers as the viewer's query says. */
 function decide({ query }) {
@@ -41,7 +40,7 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.backend = await Backend.start(decide);
-    return production(liveSection() + section({ before: [{ url: shared.backend.url, kinds: ["play"], timeout_ms: 5000 }] }));
+    return { config: liveSection() + section({ before: [{ url: shared.backend.url, kinds: ["play"], timeout_ms: 5000 }] }) };
   },
 });
 after(() => shared.backend?.close());
@@ -58,12 +57,12 @@ const hls = (server, stream, query) => file(server, stream, ".m3u8", query);
 const whep = (server, stream, query) => `${server.http}/whep/live/${stream}?${signed(stream, query)}`;
 const unsigned = (url) => url.split("?")[0];
 
-const edgeOf = (upstreams, name, options) => startEdge(upstreams, { dev: false, name, ...options });
+const edgeOf = (upstreams, name, options) => startEdge(upstreams, { name, ...options });
 const metrics = (servers, name) => Promise.all(servers.map((server) => metric(server, name)));
 const readiness = (...edges) => Promise.all(edges.map((edge) => statusOf(`${edge.http}/readyz`)));
 
 async function ownNode(later, config = liveSection()) {
-  const node = await StoaNode.start(production(config));
+  const node = await StoaNode.start({ config });
   return later(Object.assign(node, { script: "node", close: () => node.stop() }));
 }
 
@@ -228,7 +227,7 @@ scenario("an edge takes no publisher and has no API, and its key opens none", sh
   assert.deepEqual(await readiness(edge, stranger), [200, 503]);
 });
 
-extended("viewers stay connected when the upper edge is killed, and see no frame twice or damaged", shared, async ({ room, later }) => {
+scenario("viewers stay connected when the upper edge is killed, and see no frame twice or damaged", shared, async ({ room, later }) => {
   const { first, second, lower, goOn } = await failoverStage(room, later);
 
   await first.end("SIGKILL");
@@ -248,7 +247,7 @@ scenario("the manual's configuration is valid, and a key that an edge does not r
     ["chat", `${valid}[chat]\nsign_up = true`],
     ["live.play", `${valid}[live.play]\nopen = true`],
     ["live.hls_window_s", valid, { STOA_LIVE__HLS_WINDOW_S: "30" }],
-    ["keys", valid, { STOA_KEYS: `${KEY}: ${SECRET}` }],
+    ["keys", valid, WITH_KEY],
     ["colour", `${valid}colour = "red"`],
     ["edge.key", valid.replace(/^key.*/m, "")],
     ["edge.upstreams", valid.replace(/^upstreams.*/m, "")],
@@ -383,7 +382,7 @@ extended("an edge serves HTTPS and RTMPS, verifies its upstream, and reads a ren
   await player.plays();
 });
 
-extended("viewers at an edge go on when the publisher moves among three nodes, and when the edge's node dies", shared, async ({ room, later }) => {
+scenario("viewers at an edge go on when the publisher moves among three nodes, and when the edge's node dies", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ sections: liveSection() })));
   const [first, second, third] = cluster.all;
   const edge = later(await edgeOf([second, first]));
@@ -442,11 +441,11 @@ extended("an edge keeps its limits, and stops pulling after the last viewer has 
 });
 
 extended("a chain behind a development node has at most eight edges", shared, async ({ room, later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   later({ log: node.log, close: () => node.stop() });
   let last = node;
-  for (let tier = 1; tier <= 8; tier += 1) last = later(await startEdge([last]));
-  const ninth = later(await startEdge([last], { ready: false }));
+  for (let tier = 1; tier <= 8; tier += 1) last = later(await startEdge([last], { dev: true }));
+  const ninth = later(await startEdge([last], { dev: true, ready: false }));
 
   await goOnAir(node, room, later);
   await Promise.all([flv, hls].map((url) => later(new Player(unsigned(url(last, room)))).plays()));

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { readFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -13,10 +13,10 @@ import { isLive, push } from "./kit/stream.mjs";
 
 const PUSH_KEY = "a key for encoders, long enough to be one";
 const NEXT = { key: "next", secret: "the secret of the key that comes next" };
-const settings = (more = "", { key, secret } = { key: KEY, secret: SECRET }) => `bind = "127.0.0.1"\nkeys.${key} = "${secret}"\nlive.push.keys = ["${PUSH_KEY}"]\n${more}`;
+const settings = (more = "", { key, secret } = { key: KEY, secret: SECRET }) => `keys.${key} = "${secret}"\nlive.push.keys = ["${PUSH_KEY}"]\n${more}`;
 
 // The shared node is the other platform, which egresses push to.
-const shared = stage({});
+const shared = stage({ node: { env: OPEN_STREAMS } });
 const rtmp = (node, stream) => `rtmp://127.0.0.1:${node.base + 11}/live/${stream}`;
 const backEnd = (key = {}) => token({ roomRecord: true, roomCreate: true }, { identity: "backend", ...key });
 
@@ -26,9 +26,9 @@ async function ask(node, bearer, method, path, body) {
   return { status: answer.status, body: await answer.json() };
 }
 
-/** A node in production mode with an open room. */
+/** A node with an open room. Its only API key is in its file, so that a reload can replace it. */
 async function start(room, later) {
-  const node = await StoaNode.start({ dev: false, config: settings() });
+  const node = await StoaNode.start({ config: settings(), env: { STOA_KEYS: undefined } });
   later({ log: node.log, close: () => node.stop() });
   await ask(node, backEnd(), "POST", "/twirp/livekit.RoomService/CreateRoom", { name: room });
   return node;

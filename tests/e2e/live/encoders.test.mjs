@@ -5,7 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { KEY } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -15,7 +15,7 @@ import { faults, passOn, probe, push } from "./kit/stream.mjs";
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"` };
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"`, env: OPEN_STREAMS };
   },
 });
 

@@ -3,7 +3,7 @@
 import { strict as assert } from "node:assert";
 
 import { EAGER, film, LibraryClient } from "../../harness/library.mjs";
-import { KEY } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
@@ -11,7 +11,7 @@ import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
 import { backEnd, Encoder, greenStill, Screen } from "./kit/switching.mjs";
 
-const env = { ...EAGER, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
+const env = { ...EAGER, ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true", STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();

@@ -13,12 +13,13 @@ import { Balancer } from "../../harness/balancer.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { selfSigned } from "../../harness/https.mjs";
 import { LibraryClient } from "../../harness/library.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { ask, Platform, sendColour } from "./kit/platform.mjs";
 
-const shared = stage();
+const FORWARDS = { ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true" };
+const shared = stage({ node: { env: FORWARDS } });
 const STREAM_KEY = "hush-7f3a-91c2-hush";
 
 const path = (stream) => `/v1/streams/${stream}/targets`;
@@ -91,7 +92,7 @@ scenario("a list of targets that cannot work is refused with field and cause", s
 });
 
 extended("a target on the node's own machine is refused outside development", {}, async ({ room, later }) => {
-  const node = await startNode(later, { dev: false, config: 'bind = "127.0.0.1"', env: { STOA_KEYS: `${KEY}: ${SECRET}` } });
+  const node = await startNode(later);
   const { url } = await Platform.at(STREAM_KEY);
 
   const { status, body } = await ask(node, "PUT", path(room), { targets: [{ url }] });
@@ -100,7 +101,7 @@ extended("a target on the node's own machine is refused outside development", {}
 });
 
 scenario("a node that may not push says so, and sends nothing to a target", {}, async ({ room, later }) => {
-  const node = await startNode(later, { config: "egress.push_to_targets = false" });
+  const node = await startNode(later, { config: "egress.push_to_targets = false", env: FORWARDS });
   const platform = later((await Platform.at(STREAM_KEY)).listen());
   await ask(node, "PUT", path(room), { targets: [{ url: platform.url }] });
   later(sendColour(node, room, "red"));
@@ -128,7 +129,7 @@ extended("a stream is forwarded by RTMPS only to a server with a trusted certifi
     later({ close: async () => front.close() });
     targets.push({ url: `rtmps://127.0.0.1:${front.address().port}/app/${STREAM_KEY}` });
   }
-  const node = await startNode(later, { env: { SSL_CERT_FILE: certificates[0].certificate } });
+  const node = await startNode(later, { env: { ...FORWARDS, SSL_CERT_FILE: certificates[0].certificate } });
   await ask(node, "PUT", path(room), { targets });
   later(sendColour(node, room, "blue"));
 
@@ -137,8 +138,7 @@ extended("a stream is forwarded by RTMPS only to a server with a trusted certifi
 });
 
 extended("targets follow the encoder to other nodes, and every node tells their state", {}, async ({ room, later }) => {
-  const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" };
-  const cluster = later(await Cluster.start(3, () => ({ env })));
+  const cluster = later(await Cluster.start(3, () => ({ env: FORWARDS })));
   const [one, two, three] = cluster.all;
   const front = later(await Balancer.start(cluster.all, { silenceMs: 30_000 }));
   const platform = later((await Platform.at(STREAM_KEY)).listen());

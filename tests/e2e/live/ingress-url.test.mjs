@@ -11,12 +11,12 @@ import { promisify } from "node:util";
 import { IngressState_Status as Status } from "@livekit/protocol";
 import { IngressClient, IngressInput, RoomServiceClient } from "livekit-server-sdk";
 
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const shared = stage();
+const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } } });
 
 const STREAM = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "15", "-c:a", "aac"];
 /** As FFmpeg usually makes MP4 files: with B-frames, rare key frames, and the index at the end. */
@@ -121,7 +121,7 @@ extended("a URL that cannot be had is an error, and one that cannot be pulled is
   const text = await create(shared.node, room, `${show.url}/text.mp4`);
   assert.match((await reaches(text.ingressId, Status.ENDPOINT_ERROR)).state.error, /no MP4/);
 
-  const guarded = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}` } });
+  const guarded = await StoaNode.start();
   later({ close: () => guarded.stop() });
   for (const name of ["show.m3u8", "show.mp4"]) {
     await assert.rejects(create(guarded, room, `${show.url}/${name}`), /private network/);

@@ -4,7 +4,7 @@ import { strict as assert } from "node:assert";
 
 import { IngressClient, IngressInput, RoomServiceClient } from "livekit-server-sdk";
 
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { adminToken } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -15,7 +15,7 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n` };
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`, env: OPEN_STREAMS };
   },
 });
 

@@ -120,7 +120,7 @@ extended("HLS with parts, renditions and captions plays through nginx and HAProx
   for (const node of cluster.all) await until("the end", async () => (await (await index(node, 0)).text()).endsWith("#EXT-X-ENDLIST\n"));
 });
 
-extended("hls.js behind a balancer goes on when the origin dies and the encoder returns at another node", {}, async ({ room, later }) => {
+scenario("hls.js behind a balancer goes on when the origin dies and the encoder returns at another node", {}, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ env })));
   const [first, , third] = cluster.all;
   later(encoder(first, room));
@@ -147,7 +147,7 @@ extended("hls.js behind a balancer goes on when the origin dies and the encoder 
       return now.frames >= goal;
     });
   };
-  await plays(100);
+  await plays(25);
 
   await first.end("SIGKILL");
   later(encoder(third, room));

@@ -8,14 +8,14 @@ import { join } from "node:path";
 
 import WebSocket from "ws";
 
-import { StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { decode, faults, newFfmpeg, play, playByGstreamer, probe, push } from "./kit/stream.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const KEY = "a-key-for-live";
 const config = `[live.push]\nkeys = ["${KEY}"]\n[live.play]\nkeys = ["${KEY}"]\n`;
-const shared = stage({ node: { config, dev: false, env: { STOA_KEYS: "devkey: secret", STOA_BIND: "127.0.0.1" } } });
+const shared = stage({ node: { config } });
 
 /** A query that is good for a stream for an hour. */
 function signed(stream, { key = KEY, ahead = 3600 } = {}) {
@@ -135,7 +135,7 @@ const OFFER = [
 scenario("an address behind a proxy that is denied is refused at every HTTP endpoint, and caches keep nothing for it", shared, async ({ room, later }) => {
   const denied = `addresses_denied = ["192.0.2.0/24", "2001:db8::/32"]\n`;
   const config = `behind_proxy = true\n[live.push]\n${denied}[live.play]\n${denied}`;
-  const node = later(await StoaNode.start({ config }));
+  const node = later(await StoaNode.start({ config, env: OPEN_STREAMS }));
   node.close = () => node.stop();
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
   const ask = async (path, from, post) => {
@@ -171,12 +171,13 @@ scenario("a second encoder does not take a stream away from the first", shared, 
   assert.equal((await probe(http(room, "flv"), 1)).code, 0);
 });
 
-extended("viewers stay when an encoder dies and comes back", shared, async ({ room, later }) => {
-  const first = later(push(rtmp(room)));
+scenario("viewers stay when an encoder dies and comes back", shared, async ({ room, later }) => {
+  const encoder = () => later(push(rtmp(room), { size: "160x90" }));
+  const first = encoder();
   await live(room);
   const watching = probe(http(room, "flv"), 8);
   await first.close("SIGKILL");
-  later(push(rtmp(room)));
+  encoder();
   const seen = await watching;
   assert.equal(seen.code, 0);
   assert.deepEqual(faults(seen.video, 5), []);

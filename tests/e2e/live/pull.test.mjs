@@ -9,12 +9,12 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { camera, faults, probe, push } from "./kit/stream.mjs";
 
-const shared = stage({});
+const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } } });
 const rtmp = (stream) => `rtmp://127.0.0.1:${shared.node.base + 11}/live/${stream}`;
 const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 
@@ -104,7 +104,7 @@ scenario("who may not have streams fetched, or not from there, is told so", shar
   const ask = (source, more) => lives("POST", "", { stream: room, source }, more);
   assert.equal((await ask(rtmp("show"), { grants: { roomJoin: true, room } })).status, 403);
   for (const source of [`${shared.node.http}/show.mpd`, rtmp("show").replace("rtmp", "srt"), ""]) assert.equal((await ask(source)).status, 400, source);
-  const node = later(await StoaNode.start({ dev: false, config: 'bind = "127.0.0.1"\ndrain_s = 0\n', env: { STOA_KEYS: "devkey: secret" } }));
+  const node = later(await StoaNode.start({ config: "drain_s = 0" }));
   node.close = () => node.stop();
   for (const source of [rtmp("show"), flv("show"), flv("show").replace("127.0.0.1", "[::ffff:127.0.0.1]")]) {
     assert.equal((await ask(source, { node })).status, 400, source);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { EgressClient, EgressStatus, RoomServiceClient } from "livekit-server-sdk";
 
 import { Cluster, stoa } from "../../harness/cluster.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { Volume } from "../../harness/volume.mjs";
@@ -17,12 +17,11 @@ import { endMix, goLive, mixOf } from "./kit/egress.mjs";
 import { Store } from "./kit/store.mjs";
 import { faults, probe, push } from "./kit/stream.mjs";
 
-const OPEN = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true" };
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
     shared.config = `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`;
-    return {};
+    return { env: OPEN_STREAMS };
   },
 });
 
@@ -56,7 +55,7 @@ function heard(event, stream) {
 const hears = (event, stream) => until(`the webhook ${event}`, () => heard(event, stream)[0]);
 
 async function startCluster(later, { config = "", env = () => ({}) } = {}) {
-  const cluster = later(await Cluster.start(3, (id) => ({ sections: shared.config + config, env: { ...OPEN, ...env(id) } })));
+  const cluster = later(await Cluster.start(3, (id) => ({ sections: shared.config + config, env: { ...OPEN_STREAMS, ...env(id) } })));
   await cluster.linked();
   return cluster;
 }
@@ -152,7 +151,7 @@ scenario("a growing file plays at other nodes, outlives its node, and is one fil
   assert.deepEqual(files.map(({ name, bytes }) => [name, bytes >= saved.bytes]), [[saved.name, true]]);
 });
 
-extended("the result of an egress whose node died has the first part, and names the gap", shared, async ({ room, later }) => {
+scenario("the result of an egress whose node died has the first part, and names the gap", shared, async ({ room, later }) => {
   const cluster = await startCluster(later);
   const { fileResults, error, details, node, others } = await failOver(cluster, room, (_, others) => mirrored(others, 4_000));
   assert.equal(error, "a part of the recording is missing");
@@ -184,7 +183,7 @@ extended("a node that is removed while it records leaves its file behind", share
   assert.ok((await download(other, name)).length >= written);
 });
 
-extended("another node uploads the file of a node that died before the bucket answered", shared, async ({ room: stream, later }) => {
+scenario("another node uploads the file of a node that died before the bucket answered", shared, async ({ room: stream, later }) => {
   const store = later(await Store.plan());
   const cluster = await startCluster(later, { config: store.config });
   const [other, , writer] = cluster.all;
@@ -220,7 +219,7 @@ extended("a recording and a join stop at the disk's reserve", shared, async ({ r
   const volume = later(await Volume.create(16 << 20));
   const reserve = (await volume.free()) - 5_000_000;
   const config = `${shared.config}[live]\nrecordings = "${volume.path}"\nreserve_bytes = ${reserve}\n`;
-  const node = later(await StoaNode.start({ config, env: { STOA_LIBRARY__RECORDINGS__ENABLED: "false" } }));
+  const node = later(await StoaNode.start({ config, env: { ...OPEN_STREAMS, STOA_LIBRARY__RECORDINGS__ENABLED: "false" } }));
   node.close = () => node.stop();
   await ask(node, "PUT", `/streams/${stream}/recording`);
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${stream}`, { pace: ["-readrate", "8"] }));

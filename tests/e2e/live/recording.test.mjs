@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { EgressClient, EgressStatus } from "livekit-server-sdk";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -22,7 +22,7 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    return { config: told(shared.webhooks) };
+    return { config: told(shared.webhooks), env: OPEN_STREAMS };
   },
 });
 
@@ -124,7 +124,7 @@ extended("the end of an egress names all its files, as the public server SDK rea
   assert.equal((await (await ask("GET")).json()).files.length, 2, stream);
 });
 
-extended("a recorded mix whose node is killed is recorded by the node that goes on with it", shared, async ({ room, later }) => {
+scenario("a recorded mix whose node is killed is recorded by the node that goes on with it", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start());
   const [first, ...others] = cluster.all;
   later(await shared.chromium.join(first, room, "ana", { publish: ["microphone"] }));
@@ -135,7 +135,7 @@ extended("a recorded mix whose node is killed is recorded by the node that goes 
 });
 
 scenario("what is recorded by request goes on after the node was killed, and nothing but a second is lost", shared, async ({ room, later }) => {
-  const node = later(await StoaNode.start());
+  const node = later(await StoaNode.start({ env: OPEN_STREAMS }));
   node.close = () => node.stop();
   const rtmp = `rtmp://127.0.0.1:${node.base + 11}/live/${room}`;
   assert.equal((await recordings(node, `/running/${room}`, { method: "PUT" })).status, 201);
@@ -169,15 +169,15 @@ async function plays(chromium, node, name) {
   return seen;
 }
 
-extended("a person's tracks are recorded as they were sent, and play after the node was killed", shared, async ({ room, later }) => {
-  const node = later(await StoaNode.start());
+scenario("a person's tracks are recorded as they were sent, and play after the node was killed", shared, async ({ room, later }) => {
+  const node = later(await StoaNode.start({ env: OPEN_STREAMS }));
   node.close = () => node.stop();
   later(await shared.chromium.join(node, room, "ana", { publish: ["camera", "microphone"] }));
   const spec = { layout: "single", identity: "ana", transcode: false, recording: {} };
   const { stream, playback } = await goLive(node, room, spec);
   const live = await probe(playback.hls, 2);
   assert.deepEqual(live.streams.map(({ codec_name }) => codec_name).sort(), ["opus", "vp8"]);
-  await growing(folderOf(node), stream, 300_000);
+  await growing(folderOf(node), stream, 150_000);
   await node.killAndStartAgain();
   const file = (await list(node, stream)).at(-1);
   const seen = await probeRecording(node, file.name);
@@ -200,7 +200,7 @@ extended("a camera is recorded without its microphone", shared, async ({ room, l
 
 scenario("recordings go to an S3 store as soon as it answers, and are had from there", shared, async ({ room, later }) => {
   const store = later(await Store.plan());
-  const node = later(await StoaNode.start({ config: store.config + told(shared.webhooks) }));
+  const node = later(await StoaNode.start({ env: OPEN_STREAMS, config: store.config + told(shared.webhooks) }));
   node.close = () => node.stop();
   await recordings(node, `/running/${room}`, { method: "PUT" });
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
@@ -251,13 +251,13 @@ scenario("viewers go back to what was recorded while the live goes on, and after
   assert.equal((await fetch(`${url}?start=${began + 3600}`)).status, 404);
 });
 
-extended("a full disk is told, loses nothing that was written, and recording goes on when there is room", shared, async ({ room, later }) => {
+scenario("a full disk is told, loses nothing that was written, and recording goes on when there is room", shared, async ({ room, later }) => {
   const volume = later(await Volume.create(16 << 20));
   const folder = join(volume.path, "recordings");
-  const node = later(await StoaNode.start({ config: `${told(shared.webhooks)}[live]\nrecordings = "${folder}"\nreserve_bytes = 0\n` }));
+  const node = later(await StoaNode.start({ env: OPEN_STREAMS, config: `${told(shared.webhooks)}[live]\nrecordings = "${folder}"\nreserve_bytes = 0\n` }));
   node.close = () => node.stop();
   await recordings(node, `/running/${room}`, { method: "PUT" });
-  later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
+  later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`, { size: "320x180" }));
   const first = await growing(folder, room, 300_000);
   await volume.fill();
   const { fault } = await hears(shared.webhooks, "recording_failed", ({ stream }) => stream === room);

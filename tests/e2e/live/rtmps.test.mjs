@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { HttpsClient, selfSigned } from "../../harness/https.mjs";
-import { StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { freeBase } from "../../harness/ports.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -23,7 +23,7 @@ async function startNode(later, live = "") {
   const identity = selfSigned(folder, "first");
   const tls = `certificate = "${identity.certificate}"\nkey = "${identity.key}"\nport = ${await freeBase()}\nredirect_port = 0`;
 
-  const node = await StoaNode.start({ config: `[tls]\n${tls}\n[live]\n${live}\n` });
+  const node = await StoaNode.start({ env: OPEN_STREAMS, config: `[tls]\n${tls}\n[live]\n${live}\n` });
   later({ close: () => node.stop() });
   return { node, folder, identity, port: node.base + 10 };
 }

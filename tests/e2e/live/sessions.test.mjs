@@ -9,7 +9,7 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { Balancer } from "../../harness/balancer.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, ROOT, SDK_ENV, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PYTHON } from "../../harness/puppet.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { joinToken, token } from "../../harness/token.mjs";
@@ -36,7 +36,7 @@ async function startCluster(later) {
 
 async function startNode(later) {
   const { hooks, config } = await listen(later);
-  const node = await StoaNode.start({ config: `drain_s = 0\n${config}`, env: { STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } });
+  const node = await StoaNode.start({ config: `drain_s = 0\n${config}`, env: { ...env, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } });
   later({ close: () => node.stop() });
   return { hooks, node };
 }
@@ -118,12 +118,12 @@ scenario("a session goes on at another node, and every node counts the viewers o
   assert.equal((await ask(third, "GET", "/streams/never")).status, 404);
 
   const input = hooks.raw.map((hook) => JSON.stringify(hook)).join("\n");
-  const python = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", input });
+  const python = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", env: SDK_ENV, input });
   assert.ok(python.stdout.includes("stream_ended"), python.stderr);
   assert.deepEqual(hooks.refused, [], "LiveKit's receivers accept them");
 });
 
-extended("a killed encoder and a killed leader each give one end, and its viewers go", {}, async ({ room, later }) => {
+scenario("a killed encoder and a killed leader each give one end, and its viewers go", {}, async ({ room, later }) => {
   const { hooks, cluster } = await startCluster(later);
   const front = later(await Balancer.start(cluster.all));
   const leader = cluster.nodes.get(await cluster.leader());

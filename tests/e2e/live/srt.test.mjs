@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, SECRET, STOA, StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, STOA, StoaNode, WITH_KEY } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { adminToken } from "../../harness/token.mjs";
 import { grows, until } from "../../harness/wait.mjs";
@@ -22,6 +22,7 @@ const PASSPHRASE = "the-passphrase-of-the-node";
 const PUSH_KEY = "a key for encoders, long enough to be one";
 const env = {
   STOA_LIVE__PUSH__KEYS: JSON.stringify([PUSH_KEY]),
+  STOA_LIVE__PLAY__OPEN: "true",
   STOA_LIVE__SRT_PASSPHRASE: PASSPHRASE,
 };
 
@@ -172,10 +173,10 @@ scenario("an ingress's key admits an encoder, and each refusal has its own code"
 
 extended("the URL that `stoa sign` prints publishes", shared, async ({ room, later }) => {
   const file = await source("signed");
-  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}`, STOA_LIVE__PLAY__OPEN: "true" } });
+  const node = await StoaNode.start({ env: { STOA_LIVE__PLAY__OPEN: "true" } });
   later({ close: () => node.stop() });
 
-  const signEnv = { ...process.env, ...node.env, STOA_PORT_BASE: `${node.base}` };
+  const signEnv = { ...process.env, ...WITH_KEY, STOA_PORT_BASE: `${node.base}` };
   const printed = execFileSync(STOA, ["sign", "--stream", room], { env: signEnv, encoding: "utf8" });
   later(loop(file, /srt:\S+/.exec(printed)[0]));
   await playsEveryFrame(node, room, file, 25);
@@ -262,7 +263,7 @@ extended("after a loss that is not repaired in time, no damaged frame is played"
 
 extended("three nodes behind one address admit one encoder for a name, and all play it", shared, async ({ room, later }) => {
   const file = await source("cluster");
-  const cluster = later(await Cluster.start(3, () => ({ env: { ...env, STOA_LIVE__PLAY__OPEN: "true" } })));
+  const cluster = later(await Cluster.start(3, () => ({ env })));
   const relay = later(await UdpRelay.start(cluster.all.map(srtPort), { loss: 0.1 }));
   const encoder = (stream) => later(loop(file, srtUrl(relay.port, streamId(stream), LOSSY)));
   const allPlay = (stream) => Promise.all(cluster.all.map((node) => playsEveryFrame(node, stream, file, 100)));
@@ -276,7 +277,7 @@ extended("three nodes behind one address admit one encoder for a name, and all p
 
 extended("a node without a passphrase takes streams in clear, up to its limit for an address", shared, async ({ room, later }) => {
   const file = await source("clear");
-  const node = await StoaNode.start({ config: "[live]\nsrt_per_address = 1\n" });
+  const node = await StoaNode.start({ config: "[live]\nsrt_per_address = 1\n", env: OPEN_STREAMS });
   later({ close: () => node.stop() });
   const clear = { passphrase: undefined };
 
@@ -316,7 +317,7 @@ extended("a slow back end is asked once, however often the encoder repeats its h
 });
 
 extended("a taken port stops a node only if its configuration names that port", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ env: OPEN_STREAMS });
   later({ close: () => node.stop() });
   await node.end();
   const other = createSocket("udp4");
@@ -327,6 +328,6 @@ extended("a taken port stops a node only if its configuration names that port", 
   await until("the warning", () => node.tail().includes("SRT is off"));
 
   await node.end();
-  node.env = { STOA_LIVE__SRT_PORT: `${srtPort(node)}` };
+  node.env = { ...node.env, STOA_LIVE__SRT_PORT: `${srtPort(node)}` };
   assert.match((await node.failsToStart()).printed, /live\.srt_port/);
 });

@@ -3,12 +3,13 @@
 import { strict as assert } from "node:assert";
 import { connect } from "node:net";
 
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { push } from "./kit/stream.mjs";
 
-const shared = stage({ node: { config: "[timeouts]\nwrite_s = 2\nhls_viewer_s = 2" } });
+const shared = stage({ node: { env: OPEN_STREAMS, config: "[timeouts]\nwrite_s = 2\nhls_viewer_s = 2" } });
 
 async function viewers(stream) {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true })}` };

@@ -5,13 +5,14 @@ import { readFile, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
 import { Cluster } from "../../harness/cluster.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { faults, probe, push } from "./kit/stream.mjs";
 
 // The shared node is the other server, which the cluster pulls from.
-const shared = stage({});
+const shared = stage({ node: { env: OPEN_STREAMS } });
 const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
 const SMALL = { size: "320x180" };
 const STREAM_KEY = "key-of-the-camera";

@@ -263,7 +263,7 @@ extended("the manual's program disconnects a publisher, and its configuration ge
 
   const backend = later(await CallbackBackend.listen());
   const config = codeBlocks(page, "toml")[0].replace(/http:[^"]+/, `${backend.url}/streams`);
-  const node = await StoaNode.start({ env, config });
+  const node = await StoaNode.start({ dev: true, env, config });
   later({ log: node.log, close: () => node.stop() });
   later(encoder(node, room));
   await backend.heard("push");

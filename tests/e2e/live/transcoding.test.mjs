@@ -10,7 +10,7 @@ import { basename, join } from "node:path";
 
 import { Balancer } from "../../harness/balancer.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { STOA, StoaNode } from "../../harness/node.mjs";
+import { OPEN_STREAMS, STOA, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { grows, until } from "../../harness/wait.mjs";
@@ -18,7 +18,7 @@ import { amplitudes } from "./kit/media-file.mjs";
 import { camera, faults, isLive, newFfmpeg, probe, push } from "./kit/stream.mjs";
 import { Viewer } from "./kit/viewer.mjs";
 
-const shared = stage({ chromium: true, node: { config: "[live]\nwhep_transcoders = 1\n" } });
+const shared = stage({ chromium: true, node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" }, config: "[live]\nwhep_transcoders = 1\n" } });
 
 const FPS = 25;
 const B_FRAMES = ["-c:v", "libx264", "-preset", "ultrafast", "-bf", "2"];
@@ -164,7 +164,7 @@ for (const [codec, more] of Object.entries({ "A-law": ALAW, "mu-law": ["-c:a", "
   );
 }
 
-extended("a transcoder runs only while it is watched, within the limit, and again after it was killed", shared, async ({ room, later }) => {
+scenario("a transcoder runs only while it is watched, within the limit, and again after it was killed", shared, async ({ room, later }) => {
   await noMixers("pictures");
   const other = `${room}-other`;
   // Its key frames are ten seconds apart.
@@ -270,7 +270,7 @@ extended("G.711 in pulled FLV stays with its video when half a minute comes at o
   });
 });
 
-extended("audio goes on after its transcoder was killed", shared, async ({ room, later }) => {
+scenario("audio goes on after its transcoder was killed", shared, async ({ room, later }) => {
   await noMixers("aac");
   await isHeardEverywhere(room, later, () => later(send(rtmp(room), { more: MP3 })));
 
@@ -284,7 +284,7 @@ extended("audio goes on after its transcoder was killed", shared, async ({ room,
 extended("without the mixer, video goes on and the stream's faults say what is missing", shared, async ({ room, later }) => {
   const program = join(await folder(later), "stoa");
   assert.equal(spawnSync("cp", [STOA, program]).status, 0);
-  const node = await StoaNode.start({ program });
+  const node = await StoaNode.start({ program, env: OPEN_STREAMS });
   later({ log: node.log, close: () => node.stop() });
 
   later(send(rtmp(room, node), { coder: B_FRAMES, more: ALAW }));
@@ -296,7 +296,7 @@ extended("without the mixer, video goes on and the stream's faults say what is m
 });
 
 extended("in a cluster, the origin transcodes the audio, and each node with WHEP viewers the video", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ dev: true, announced: [] })));
+  const cluster = later(await Cluster.start(3, () => ({ env: OPEN_STREAMS, announced: [] })));
   await cluster.linked();
   const [origin, edge] = cluster.all;
   const balancer = later(await Balancer.start(cluster.all, { silenceMs: 30_000 }));

@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -17,7 +18,7 @@ import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, push } from "./kit/stream.mjs";
 
 const run = promisify(execFile);
-const shared = stage({});
+const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
 const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 
 const PACKET_BYTES = 188;

@@ -1,4 +1,4 @@
-// The watch page outside `--dev`: first look, sound, sharing, chat and moderation, quality, captions and sharpening.
+// The watch page: first look, sound, sharing, chat and moderation, quality, captions and sharpening.
 
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
@@ -43,8 +43,8 @@ const env = {
   STOA_MEDIA__SPEECH__PROGRAM: "no-such-engine",
   STOA_MEDIA__SPEECH__SERVER_URL: `http://127.0.0.1:${engine.address().port}`,
 };
-const config = 'bind = "127.0.0.1"\nrtc.node_ips = ["127.0.0.1"]\nmedia.renditions.ladder = [{ height = 90, bitrate_kbps = 150 }]';
-const shared = stage({ node: { dev: false, env, config }, chromium: true });
+const config = "media.renditions.ladder = [{ height = 90, bitrate_kbps = 150 }]";
+const shared = stage({ node: { env, config }, chromium: true });
 
 const pathOf = (stream) => `/watch/${stream}?${signature(stream)}`;
 const visit = (path, later, options) => visitor(shared, path, later, { size: DESKTOP, ...options });

@@ -5,13 +5,14 @@ import { strict as assert } from "node:assert";
 import { assertAccessible } from "../../harness/accessibility.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { Chatter, ok, rest } from "../../harness/chat.mjs";
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { adminToken, token } from "../../harness/token.mjs";
+import { adminToken, callPath, joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { push } from "./kit/stream.mjs";
 import { plays, visitor } from "./kit/visitor.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: OPEN_STREAMS }, chromium: true });
 /** Who watches hears of the end at once, and not when the connection is given up: that takes 15 s. */
 const TOLD_WITHIN_MS = 10_000;
 const PHONE = { width: 360, height: 740 };
@@ -83,14 +84,14 @@ extended("where browsers want a click before audio, it plays without and says so
 });
 
 extended("an invitation opens the room for the viewer it names, and for nobody else", shared, async ({ room, later }) => {
-  const ana = await visit(`/?room=${room}&name=Ana&join=1`, later, { identity: "Ana" });
+  const ana = await visit(await callPath(room, "Ana", "&join=1"), later, { identity: "Ana" });
   await until("her to be in the call", () => ana.page.evaluate(() => document.body.dataset.view === "call"));
   const post = async (path, body, token) => {
     const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
     const answer = await fetch(`${shared.node.http}/v1${path}`, { method: "POST", headers, body: JSON.stringify(body) });
     return { status: answer.status, body: await answer.json() };
   };
-  const host = (await post("/token", { room, identity: "host", name: "Host" })).body.token;
+  const host = await joinToken(room, "host", { roomAdmin: true });
   const { stream } = (await post(`/rooms/${room}/egress`, {}, host)).body;
   const pass = async (name) => (await post(`/streams/${stream}/pass`, { name })).body;
   const [eve, mallory] = [await pass("Eve"), await pass("Mallory")];

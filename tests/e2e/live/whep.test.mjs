@@ -2,13 +2,14 @@
 
 import { strict as assert } from "node:assert";
 
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 import { goLive } from "./kit/egress.mjs";
 import { isLive, push } from "./kit/stream.mjs";
 import { Viewer } from "./kit/viewer.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: OPEN_STREAMS }, chromium: true });
 const rtmp = (stream) => `rtmp://127.0.0.1:${shared.node.base + 11}/live/${stream}`;
 const whep = (stream) => `${shared.node.http}/whep/live/${stream}`;
 
@@ -52,7 +53,7 @@ extended("a mixed room is seen and heard over WebRTC, by viewers that are not in
   await isLive(shared.node, stream);
   await (await watch(stream, later)).seesAndHears();
   const { RoomServiceClient } = await import("livekit-server-sdk");
-  const people = await new RoomServiceClient(shared.node.http, "devkey", "secret").listParticipants(room);
+  const people = await new RoomServiceClient(shared.node.http, KEY, SECRET).listParticipants(room);
   assert.deepEqual(people.map((person) => person.identity), ["ana"]);
 });
 

@@ -2,11 +2,12 @@
 
 import { strict as assert } from "node:assert";
 
+import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 import { faults, probe } from "./kit/stream.mjs";
 
-const shared = stage({ chromium: true });
+const shared = stage({ node: { env: OPEN_STREAMS }, chromium: true });
 
 /** Sends the fake camera and microphone; resolves with the status and the resource. */
 async function send(stream, codec, later) {

@@ -8,7 +8,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 
-import { STOA } from "../../harness/node.mjs";
+import { KEY, SECRET, STOA } from "../../harness/node.mjs";
 
 export const LOADGEN = join(dirname(STOA), "stoa-loadgen");
 
@@ -21,7 +21,8 @@ export class Load {
     this.json = join(node.data, `${room}.json`);
     this.html = join(node.data, `${room}.html`);
     const args = ["media", "--url", node.http, "--room", room, "--duration", "600", "--json", this.json, "--html", this.html];
-    this.child = spawn(LOADGEN, [...args, ...words], { stdio: ["ignore", "pipe", "pipe"] });
+    const env = { ...process.env, STOA_LOADGEN_KEY: KEY, STOA_LOADGEN_SECRET: SECRET };
+    this.child = spawn(LOADGEN, [...args, ...words], { env, stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       createInterface({ input: stream }).on("line", (line) => line && this.log.push(line));
     }

@@ -4,14 +4,14 @@ import { strict as assert } from "node:assert";
 
 import { RoomServiceClient } from "livekit-server-sdk";
 
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { KEY, OWN_ADDRESS, SECRET } from "../../harness/node.mjs";
 import { DEBIAN_PYTHON, Puppet } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken } from "../../harness/token.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
 const CODECS = ["audio/opus", "video/VP8", "video/H264", "video/VP9", "video/H265"];
-const shared = stage({ chromium: true, node: { env: { STOA_RTC__CODECS: JSON.stringify(CODECS) } } });
+const shared = stage({ chromium: true, node: { env: { STOA_RTC__CODECS: JSON.stringify(CODECS), ...OWN_ADDRESS } } });
 
 const camera = async (viewer) => (await viewer.received()).ana?.camera ?? {};
 

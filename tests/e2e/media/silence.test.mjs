@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 
-import { KEY } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -15,7 +15,7 @@ const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
     const webhook = `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`;
-    return { config: `${webhook}[rtc]\ntrack_timeout_s = 4\nparticipant_timeout_s = 14\n` };
+    return { config: `${webhook}[rtc]\ntrack_timeout_s = 4\nparticipant_timeout_s = 14\n`, env: OPEN_STREAMS };
   },
 });
 const publish = ["camera", "microphone"];

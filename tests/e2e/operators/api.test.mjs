@@ -7,7 +7,7 @@ import { after, before } from "node:test";
 
 import { backendToken, chatToken, enroll, ok, rest, text } from "../../harness/chat.mjs";
 import { Cluster, stoa } from "../../harness/cluster.mjs";
-import { ROOT, StoaNode } from "../../harness/node.mjs";
+import { KEY, ROOT, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { rests, until } from "../../harness/wait.mjs";
 import { addOperator, adminToken, IdentityProvider, passwordOf, roomCall, signIn } from "./kit.mjs";
@@ -213,7 +213,7 @@ scenario("the trail tells who did what on any node, without looks, traffic, bodi
     "night | operator | DELETE /v1/nodes/{node} | node=3 | denied",
     "installer | token | GET /v1/backup |  | done",
   ]);
-  assert.deepEqual([entries[1].role, entries[1].address, entries[1].status, entries[0].key], ["moderator", "127.0.0.1", 403, "devkey"]);
+  assert.deepEqual([entries[1].role, entries[1].address, entries[1].status, entries[0].key], ["moderator", "127.0.0.1", 403, KEY]);
 
   const everything = JSON.stringify(await trail(one, { limit: 1000 })) + shared.cluster.all.flatMap((node) => node.log).join("\n");
   for (const secret of ["private words", "key=private", "password of", "wrong-field", "stoa_op_"]) assert.ok(!everything.includes(secret), secret);

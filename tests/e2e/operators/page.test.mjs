@@ -7,7 +7,7 @@ import { after } from "node:test";
 
 import { assertAccessible } from "../../harness/accessibility.mjs";
 import { ok } from "../../harness/chat.mjs";
-import { KEY, ROOT, SECRET } from "../../harness/node.mjs";
+import { ROOT } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { addOperator, adminToken, IdentityProvider, passwordOf, roomCall, signIn } from "./kit.mjs";
@@ -20,7 +20,7 @@ const shared = stage({
   chromium: true,
   node: async () => {
     provider = await IdentityProvider.start();
-    return { dev: false, config: `bind = "127.0.0.1"\nkeys = { ${KEY} = "${SECRET}" }\n${provider.section}` };
+    return { config: provider.section };
   },
 });
 after(() => provider?.close());

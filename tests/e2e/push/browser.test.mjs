@@ -5,6 +5,7 @@ import { after, afterEach } from "node:test";
 
 import { Browser } from "../../harness/browser.mjs";
 import { backendToken, Chatter, enroll, ok, privately, signUp } from "../../harness/chat.mjs";
+import { enterConsole } from "../../harness/console.mjs";
 import { ALERTS_ARGS, clickAlert } from "../../harness/push/alerts.mjs";
 import { Autopush } from "../../harness/push/autopush.mjs";
 import { PushServices } from "../../harness/push/services.mjs";
@@ -15,7 +16,7 @@ const [services, autopush] = [await PushServices.start(), await Autopush.start()
 const shared = stage({
   node: async (shared) => {
     shared.firefox = await Browser.firefox({ prefs: autopush.prefs, args: ALERTS_ARGS, timeout: 120_000 });
-    return { env: { ...services.env, STOA_PUSH__DELAY_MS: "0", STOA_PUSH__ACTIVE_DELAY_S: "0" } };
+    return { config: "chat.sign_up = true", env: { ...services.env, STOA_PUSH__DELAY_MS: "0", STOA_PUSH__ACTIVE_DELAY_S: "0" } };
   },
 });
 afterEach(() => assert.deepEqual([...services.faults, ...autopush.faults], []));
@@ -189,6 +190,7 @@ extended("the console shows what was sent by kind, what failed and why, and the 
   await backend("PUT", "/push/targets/android?as=eve", android);
   apns.answer(iphone, { status: 403, body: { reason: "InvalidProviderToken" } });
   const tab = await Tab.open("/console#push", later);
+  await enterConsole(tab.page);
   await (await tab.page.waitForSelector("[aria-label='User with push targets']")).type("eve\n");
   await tab.reads(`…${iphone.token.slice(-6)}`, "[aria-label='Push targets']");
   await tab.press("Send a test to all");

@@ -14,7 +14,7 @@ import { act, importGroup, register, say, status } from "./people.mjs";
 const services = await PushServices.start();
 const { web, apns, apnsSandbox, fcm, webhook } = services;
 const backend = await Backend.start();
-const config = section({ after: [{ url: backend.url, events: ["push_failed"] }] });
+const config = `chat.sign_up = true\n${section({ after: [{ url: backend.url, events: ["push_failed"] }] })}`;
 const shared = stage({ node: { config, env: { ...services.env, STOA_PUSH__DELAY_MS: "0", STOA_PUSH__ACTIVE_DELAY_S: "4" } } });
 after(async () => {
   await backend.close();
@@ -150,7 +150,7 @@ scenario("friend requests and invitations are pushed, with as little as the user
   assert.equal((await fcm.next(phone, ({ data }) => data.event === "invitation")).data.groupName, "Club");
 });
 
-extended("a phone whose network dies without a word gets its push although its socket stays", shared, async ({ later }) => {
+scenario("a phone whose network dies without a word gets its push although its socket stays", shared, async ({ later }) => {
   const { node, ada, bob, chat } = await pair();
   const phone = await register(node, bob, "phone", fcm.target());
   const app = later(await Chatter.connect(node, bob, { device: "phone" }));

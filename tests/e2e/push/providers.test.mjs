@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { after, afterEach } from "node:test";
 
-import { backendToken, Chatter, chatToken, enroll, ok, privately, rest } from "../../harness/chat.mjs";
+import { backendToken, Chatter, enroll, ok, privately, rest } from "../../harness/chat.mjs";
 import { StoaNode } from "../../harness/node.mjs";
 import { fcmError } from "../../harness/push/fcm.mjs";
 import { PushServices } from "../../harness/push/services.mjs";
@@ -227,10 +227,9 @@ scenario("private addresses are refused without push.private_networks, also behi
   let connections = 0;
   const own = createServer((socket) => socket.destroy()).on("connection", () => (connections += 1));
   await once(own.listen(0, "127.0.0.1"), "listening");
-  const secret = "a secret of more than thirty-two bytes";
-  const node = await StoaNode.start({ dev: false, config: `[keys]\ndevkey = "${secret}"\n` });
+  const node = await StoaNode.start();
   later({ close: () => Promise.all([node.stop(), own.close()]) });
-  const token = chatToken({ sub: "backend", im: undefined, imAdmin: true }, secret);
+  const token = backendToken();
   await ok(node, "POST", "/accounts/import", { token, body: { accounts: [{ user: "bob" }] } });
   const register = (host) => rest(node, "PUT", "/push/targets/d?as=bob", { token, body: { ...web.target(), endpoint: `https://${host}:${own.address().port}/` } });
 

@@ -12,7 +12,7 @@ import { WITHIN_MS } from "../../harness/wait.mjs";
 
 /** Starts a node with the accounts ada and bob, and returns its URL. */
 async function startNode(later) {
-  const node = await StoaNode.start({ config: "[chat.limits]\nlogins_per_minute = 1000\n" });
+  const node = await StoaNode.start({ config: "chat.sign_up = true\n[chat.limits]\nlogins_per_minute = 1000\n" });
   later({ close: () => node.stop() });
 
   await signUp(node, "ada");

@@ -32,7 +32,7 @@ async function talkToBot(ada) {
 
 /** Follows a guide in a new folder with its package and `files`, and talks to the bot. Returns the folder. */
 async function followGuide({ ending, files, install, run }, later) {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   later({ close: () => node.stop() });
 
   const cwd = scratch();

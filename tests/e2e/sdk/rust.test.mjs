@@ -23,8 +23,8 @@ const EXAMPLE_MS = 120_000;
 
 const built = (name) => join(TARGET, "debug", name);
 
-async function startNode(later) {
-  const node = await StoaNode.start();
+async function startNode(later, options = { config: "chat.sign_up = true" }) {
+  const node = await StoaNode.start(options);
   later({ close: () => node.stop() });
   return node;
 }
@@ -58,7 +58,7 @@ scenario("the walk-through of the SDK's manual reaches its first screen", {}, as
   const guide = "docs/chat/sdk.md";
   assertQuotedFrom(guide, "rust", ["sdk/client/examples/first_screen.rs"]);
 
-  const node = await startNode(later);
+  const node = await startNode(later, { dev: true });
   await shell(codeBlocks(guide, "sh")[0], node);
   const app = later(start([built("examples/first_screen"), node.http], { cwd: scratch() }));
   await app.prints(`${CHAT} (0 unread): "Hello, Bob"`);

@@ -11,6 +11,7 @@ import { after, test } from "node:test";
 import { backendToken, ok } from "../../harness/chat.mjs";
 import { selfSigned } from "../../harness/https.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
+import { SMS_SECRET, smsSection } from "../../harness/sms.mjs";
 import { FLOW_CONTROL, startCmpp } from "../../harness/sms/cmpp.mjs";
 import { dissect, pycmpp } from "../../harness/sms/judges.mjs";
 import { startKannel } from "../../harness/sms/kannel.mjs";
@@ -62,7 +63,7 @@ async function carriers() {
 }
 
 const shared = stage({
-  node: async () => ({ config: ['[sms]\ncountries = ["*"]\ndaily_budget = 1000000', ...(await carriers()).map(carrierToml)].join("\n") }),
+  node: async () => ({ config: [smsSection({ secret: SMS_SECRET, countries: ["*"], daily_budget: 1_000_000 }), ...(await carriers()).map(carrierToml)].join("\n") }),
 });
 
 after(async () => {

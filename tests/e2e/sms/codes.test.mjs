@@ -28,7 +28,7 @@ const shared = stage({
       carriers: [first.carrier("first"), second.carrier("second")],
     });
     const config = `behind_proxy = true\nchat.sign_up = true\n${sms}${section({ before: [{ url: backend.url, kinds: ["account"], timeout_ms: 5000 }] })}`;
-    return { dev: false, config, env: { STOA_KEYS: `${KEY}: ${SECRET}`, STOA_LOG: "info,sms=trace,sms_carriers=trace,gateway=debug" } };
+    return { config, env: { STOA_LOG: "info,sms=trace,sms_carriers=trace,gateway=debug" } };
   },
 });
 after(() => Promise.all([first, second, backend].map((peer) => peer.close())));
@@ -156,11 +156,12 @@ scenario("an account made by SMS sets its first password without an old one, but
 
 scenario("a first password needs a login of the last ten minutes", shared, async ({ later }) => {
   const clock = later(await FakeClock.make());
-  const node = await StoaNode.start({ env: clock.env });
+  const smsc = later(await startSmsc());
+  const sms = smsSection({ secret: SMS_SECRET, countries: ["DE"], carriers: [smsc.carrier("only")] });
+  const node = await StoaNode.start({ config: `chat.sign_up = true\n${sms}`, env: clock.env });
   later({ close: () => node.stop() });
-  const number = "+12025550143";
-  await requestCode(node, number);
-  const { tokens } = (await logInByCode(node, number, codeIn((await messagesTo(node, number))[0]), { user: "ada" })).body;
+  const number = "+4915120053001";
+  const { tokens } = (await logInByCode(node, number, await receiveCode(node, smsc, number), { user: "ada" })).body;
   // A password that is too short shows whether the request is allowed, and sets nothing.
   const refusal = async () => (await rest(node, "PUT", "/accounts/ada/password", { token: tokens.accessToken, body: { newPassword: "short" } })).body;
   assert.equal((await refusal()).name, "PasswordWeak");
@@ -213,7 +214,7 @@ scenario("when the first carrier is down the code comes by the second, and stati
 });
 
 scenario("with --dev the code can be read in the list", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  const node = await StoaNode.start({ dev: true });
   later({ close: () => node.stop() });
   const number = "+12025550143";
   assert.equal((await ok(node, "GET", "/sms/codes")).dev, true);
@@ -223,7 +224,7 @@ scenario("with --dev the code can be read in the list", shared, async ({ later }
 });
 
 scenario("codes need a carrier and the secret, and open no closed sign-up", shared, async ({ later }) => {
-  const node = await StoaNode.start({ dev: false, env: { STOA_KEYS: `${KEY}: ${SECRET}` } });
+  const node = await StoaNode.start();
   later({ close: () => node.stop() });
   const number = "+4915120090001";
   assert.deepEqual([await ok(node, "GET", "/sms/codes"), await admin(node, "GET", "/sms/status")], [{}, {}]);

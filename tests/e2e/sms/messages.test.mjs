@@ -6,7 +6,7 @@ import { after } from "node:test";
 import { Backend, configure } from "../../harness/callbacks.mjs";
 import { chatToken, enroll, ok, privately, rest, text } from "../../harness/chat.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
-import { admin, approve, attempt, messagesTo, reaches, send, smsSection } from "../../harness/sms.mjs";
+import { SMS_SECRET, admin, approve, attempt, messagesTo, reaches, send, smsSection } from "../../harness/sms.mjs";
 import { STATUS, startSmsc } from "../../harness/sms/smsc.mjs";
 import { earlyEnoughInTheDay, until } from "../../harness/wait.mjs";
 
@@ -15,6 +15,7 @@ const OPENING_HOUR = (new Date().getUTCHours() + 3) % 24;
 
 let cheap, dear, backend;
 const settings = (more = {}) => smsSection({
+  secret: SMS_SECRET,
   countries: ["DE", "cn", "IS", "FR"],
   default_country: "DE",
   forbidden_words: ["Casino"],

@@ -24,7 +24,7 @@ const shared = stage({
     smsc = await startSmsc();
     const keys = { secret: SMS_SECRET, countries: ["*"], default_country: "AR", repeat_after_s: 0, carriers: [smsc.carrier("only")] };
     const codes = { resend_after_s: 0, number_per_hour: 20, number_per_day: 20 };
-    return { config: `behind_proxy = true\n${smsSection({ ...keys, codes })}`, env: { STOA_LEVEL_MAX: "3" } };
+    return { config: `behind_proxy = true\nchat.sign_up = true\n${smsSection({ ...keys, codes })}`, env: { STOA_LEVEL_MAX: "3" } };
   },
 });
 after(() => smsc.close());

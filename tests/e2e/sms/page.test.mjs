@@ -4,23 +4,25 @@ import { strict as assert } from "node:assert";
 import { after } from "node:test";
 
 import { signUp } from "../../harness/chat.mjs";
+import { enterConsole } from "../../harness/console.mjs";
 import { StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { messagesTo, reaches } from "../../harness/sms.mjs";
-import { carrierToml } from "../../harness/sms/phones.mjs";
+import { SMS_SECRET, messagesTo, reaches, smsSection } from "../../harness/sms.mjs";
 import { STATUS, startSmsc } from "../../harness/sms/smsc.mjs";
-import { spokenCode } from "../../harness/sms/twilio-calls.mjs";
+import { spokenCode, startTwilioCalls } from "../../harness/sms/twilio-calls.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const PHONE = { width: 360, height: 740 };
 let smsc;
 
+const settings = (sms) => `chat.sign_up = true\n${smsSection({ secret: SMS_SECRET, countries: ["DE"], ...sms })}`;
+
 const shared = stage({
   chromium: true,
   async node() {
     smsc = await startSmsc();
-    const sms = '[sms]\ncountries = ["DE"]\ndaily_budget = 100\n[sms.codes]\nresend_after_s = 2\naddress_per_10_minutes = 20';
-    return { config: [sms, carrierToml(smsc.carrier("main"))].join("\n") };
+    const codes = { resend_after_s: 2, address_per_10_minutes: 20 };
+    return { config: settings({ daily_budget: 100, codes, carriers: [smsc.carrier("main")] }) };
   },
 });
 after(() => smsc.close());
@@ -30,6 +32,7 @@ class Visitor {
   static async at(path, later, size, node = shared.node) {
     const page = await shared.chromium.open(node.http + path, size);
     later({ page, identity: path, close: () => page.close() });
+    if (path.startsWith("/console")) await enterConsole(page);
     return Object.assign(new Visitor(), { page });
   }
 
@@ -162,14 +165,17 @@ scenario("a code that the browser reads from the SMS is entered without typing",
 });
 
 extended("who asks to be called instead enters the spoken code, and the console lists the call", shared, async ({ later }) => {
-  const node = await StoaNode.start();
+  const [texts, calls] = [later(await startSmsc()), later(await startTwilioCalls())];
+  const node = await StoaNode.start({ config: settings({ carriers: [texts.carrier("texts"), calls.carrier("calls")] }) });
   later({ close: () => node.stop() });
   const number = "+4915187650001";
   const visitor = await Visitor.at("/#messages", later, PHONE, node);
   await visitor.asksForCode(number);
   await visitor.press("Call me instead");
-  const call = await until("a call", async () => (await messagesTo(node, number)).find(({ channel }) => channel === "voice"));
-  await reaches(node, call.id, "delivered");
+  const call = await calls.callTo(number);
+  assert.equal(await calls.end(node, call, "completed", { seconds: 14 }), 200);
+  const { id } = (await messagesTo(node, number)).find(({ channel }) => channel === "voice");
+  await reaches(node, id, "delivered");
   await until("the button to go", () => visitor.page.evaluate(() => !document.body.innerText.includes("Call me instead")));
   await visitor.type("Code", spokenCode(call));
   await visitor.reads("Choose a user name");

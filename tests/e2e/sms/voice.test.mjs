@@ -6,7 +6,7 @@ import { after } from "node:test";
 import { Backend, section } from "../../harness/callbacks.mjs";
 import { ok } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { scenario, stage } from "../../harness/scenario.mjs";
 import {
   SMS_SECRET, admin, approve, attempt, from, logInByCode, messagesTo, reaches, receiveCode, requestCode, send, smsEnv, smsSection,
 } from "../../harness/sms.mjs";
@@ -29,7 +29,7 @@ const shared = stage({
   async node() {
     [peers.smsc, peers.twilio, peers.backend] = await Promise.all([startSmsc(), startTwilioCalls(), Backend.start()]);
     const callbacks = section({ after: [{ url: peers.backend.url, events: ["sms_report"] }] });
-    return { config: `behind_proxy = true\n${smsSection(settings(peers))}${callbacks}`, env: { STOA_LOG: "info,sms=trace,sms_carriers=trace" } };
+    return { config: `behind_proxy = true\nchat.sign_up = true\n${smsSection(settings(peers))}${callbacks}`, env: { STOA_LOG: "info,sms=trace,sms_carriers=trace" } };
   },
 });
 after(() => Promise.all(Object.values(peers).map((peer) => peer.close())));
@@ -127,7 +127,7 @@ scenario("a back end's own code falls back to the template that it names", share
   assert.deepEqual((await messagesTo(node, number)).map(({ channel, reference }) => [channel, reference]), [["voice", "login 7"], [undefined, "login 7"]]);
 });
 
-extended("on three nodes a code gets its one call, whichever node dies before it or during it", shared, async ({ later }) => {
+scenario("on three nodes a code gets its one call, whichever node dies before it or during it", shared, async ({ later }) => {
   const smsc = later(await startSmsc());
   const twilio = later(await startTwilioCalls());
   const env = { ...smsEnv(settings({ smsc, twilio }, { call_after_s: 6 })), STOA_BEHIND_PROXY: "true" };

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { backendToken, ok } from "../../harness/chat.mjs";
 import { download } from "../../harness/files.mjs";
 import { loseDisk } from "../../harness/join.mjs";
-import { extended, scenario } from "../../harness/scenario.mjs";
+import { scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Store } from "../live/kit/store.mjs";
 import { assertServed, attempt, copiesIn, damage, dataOf, fetchFile, form, joinAt, machines, storeAsset, storeFile, whole } from "./kit.mjs";
@@ -94,7 +94,7 @@ scenario("a backup of the rows alone says what it leaves out, and so does the no
   assert.match(await cluster.status(restored), /^warning: Stored objects are lost: 1 in files\./m);
 });
 
-extended("files in S3 are backed up too, and restored into an empty bucket", {}, async ({ later }) => {
+scenario("files in S3 are backed up too, and restored into an empty bucket", {}, async ({ later }) => {
   const store = later(await Store.plan());
   await store.start();
   const inFolder = (name) => {

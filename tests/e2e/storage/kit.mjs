@@ -11,7 +11,7 @@ import { stoa } from "../../harness/cluster.mjs";
 import { describe, download, sha256, upload } from "../../harness/files.mjs";
 import { JoiningCluster, meshAddress } from "../../harness/join.mjs";
 import { EAGER, film } from "../../harness/library.mjs";
-import { KEY, SECRET, STOA } from "../../harness/node.mjs";
+import { STOA, WITH_KEY } from "../../harness/node.mjs";
 import { until } from "../../harness/wait.mjs";
 import { filesIn, IngestClient } from "../library/kit/ingest.mjs";
 
@@ -19,7 +19,7 @@ const video = film("stored.mp4", { seconds: 1, size: "160x90" });
 
 /** Runs `stoa`, which may fail: `{code, printed}`. */
 export function attempt(args, env = {}) {
-  const options = { env: { ...process.env, STOA_KEYS: `${KEY}: ${SECRET}`, ...env } };
+  const options = { env: { ...process.env, ...WITH_KEY, ...env } };
   return new Promise((done) => {
     execFile(STOA, args, options, (error, stdout, stderr) => done({ code: error?.code ?? 0, printed: stdout + stderr }));
   });

@@ -13,7 +13,7 @@ import { StandIn } from "./service.mjs";
 export class PushWebhook extends StandIn {
   /** How many pushes each request had. */
   batches = [];
-  /** Replace it for nodes with other API keys than those of `--dev`. */
+  /** Replace it for nodes with another API key. */
   receiver = new WebhookReceiver(KEY, SECRET);
 
   static start() {

@@ -7,7 +7,7 @@ import { after } from "node:test";
 
 import { EgressClient, EgressStatus, EncodedFileOutput, EncodingOptions, StreamOutput } from "livekit-server-sdk";
 
-import { EAGER, LibraryClient, ffprobe, libraryToken, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, ffprobe, libraryToken, scratch } from "../../harness/library.mjs";
 import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { Site, descendants, readClock, recordingIs, shownAt } from "../../harness/pages.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -21,20 +21,19 @@ const exported = join(scratch, "exported");
 const [site, intranet] = await Promise.all([Site.start(), Site.start()]);
 after(() => Promise.all([site.close(), intranet.close()]));
 
-// Without --dev, private addresses are refused: all but the site's.
+// Private addresses are refused: all but the site's.
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
     mkdirSync(exported);
-    const config = `bind = "127.0.0.1"
-      [rtc]\nshards = 1
+    const config = `[rtc]\nshards = 1
       [live.play]\nopen = true
       [live.push]\nopen = true
       [egress]\nprivate_networks = true
       [webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"
       [media.pages]\nallowed_hosts = ["${site.host}"]\nload_timeout_s = 170\nrecordings_max = 1\npiece_s = 2
       [[library.sources.folders]]\nname = "exported"\npath = "${exported}"`;
-    return { dev: false, config, env: { ...EAGER, STOA_KEYS: `${KEY}: ${SECRET}` } };
+    return { config, env: EAGER };
   },
 });
 
@@ -163,7 +162,7 @@ extended("LiveKit's web egress waits for START_RECORDING, and writes a file and 
 });
 
 extended("a page that never loads fails in time, calls back, and leaves no asset and no process", shared, async ({ later }) => {
-  const node = await StoaNode.start({ env: { STOA_MEDIA__PAGES__LOAD_TIMEOUT_S: "2" } });
+  const node = await StoaNode.start({ env: { ...LOCAL_URLS, STOA_MEDIA__PAGES__LOAD_TIMEOUT_S: "2" } });
   later({ close: () => node.stop(), log: node.log });
   const [library, called] = [new LibraryClient(node), await Webhooks.listen()];
   later({ close: async () => called.close() });
@@ -180,7 +179,7 @@ scenario("a browser that is a snap is refused with the setting that names anothe
   const browser = join(scratch, "chromium");
   writeFileSync(join(scratch, "snap"), "", { mode: 0o755 });
   symlinkSync("snap", browser);
-  const node = await StoaNode.start({ env: { STOA_MEDIA__PAGES__BROWSER: browser } });
+  const node = await StoaNode.start({ env: { ...LOCAL_URLS, STOA_MEDIA__PAGES__BROWSER: browser } });
   later({ close: () => node.stop() });
 
   const { body } = await new LibraryClient(node).send("POST", "/v1/pages", { ...SMALL, url: `${site.url}/clock` });

@@ -9,12 +9,12 @@ import { ask, colourName, sendColour } from "../../e2e/live/kit/platform.mjs";
 import { colours } from "../../e2e/live/kit/stream.mjs";
 import { Balancer } from "../../harness/balancer.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const shared = stage();
+const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
 
 const TONES = { red: 440, blue: 1000 };
 const YUV = { red: [81, 90, 240], blue: [41, 240, 110] };

@@ -32,7 +32,7 @@ import { contrastAtEnd, inspect, tones } from "../../e2e/live/kit/media-file.mjs
 import { Store } from "../../e2e/live/kit/store.mjs";
 import { passOn } from "../../e2e/live/kit/stream.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, ROOT, SDK_ENV, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PYTHON, PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
@@ -51,7 +51,7 @@ const shared = stage({
   node: async () => {
     await store.start();
     await store.add("archive");
-    return { config: STORES };
+    return { config: `${STORES}private_networks = true\n`, env: OPEN_STREAMS };
   },
 });
 after(() => store.close());
@@ -157,7 +157,7 @@ scenario("a talk with an agent is one Ogg file in the named bucket when its room
   later(await speaker(node, room, "helper", HIGH, (access) => Object.assign(access, { kind: "agent" })));
 
   const script = join(ROOT, "tests/python/record_audio.py");
-  const id = (await run(PYTHON, [script, node.http, room, "archive", secret, `${hooks.url}?${secret}`])).stdout.trim();
+  const id = (await run(PYTHON, [script, node.http, room, "archive", secret, `${hooks.url}?${secret}`], { env: SDK_ENV })).stdout.trim();
   await recorded(node, id, 3);
   await rooms(node).deleteRoom(room);
 
@@ -417,7 +417,7 @@ scenario("an egress fails if its bucket refuses the file, and its recording is k
 extended("without a bucket the files are among the recordings, and private webhooks are refused", shared, async ({ room, later }) => {
   const limited = "the secret of a key that may not record anything";
   const config = '[key_grants]\nmeetings = ["roomCreate"]\n';
-  const node = await StoaNode.start({ dev: false, config, env: { STOA_KEYS: `${KEY}: ${SECRET}\nmeetings: ${limited}` } });
+  const node = await StoaNode.start({ config, env: { STOA_KEYS: `${KEY}: ${SECRET}\nmeetings: ${limited}` } });
   later({ close: () => node.stop() });
   const automatic = { name: room, egress: new RoomEgress({ tracks: {} }) };
   await assert.rejects(new RoomServiceClient(node.http, "meetings", limited).createRoom(automatic), /roomRecord/);
@@ -449,7 +449,7 @@ extended("without a bucket the files are among the recordings, and private webho
   assert.deepEqual(await recordings(node, ""), Object.keys(started).sort());
 });
 
-extended("the file is one also if the recording node dies, and the result names the gap", shared, async ({ room, later }) => {
+scenario("the file is one also if the recording node dies, and the result names the gap", shared, async ({ room, later }) => {
   const hooks = await Webhooks.listen();
   later({ close: async () => hooks.close() });
   const cluster = later(await Cluster.start(3, () => ({ sections: `${STORES}private_networks = true\n` })));

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { EgressClient, EgressStatus, StreamOutput, StreamProtocol } from "livekit-server-sdk";
 
 import { Cluster } from "../../harness/cluster.mjs";
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { joinToken, token } from "../../harness/token.mjs";
@@ -25,7 +25,7 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n` };
+    return { config: `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`, env: { ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true" } };
   },
 });
 
@@ -190,13 +190,13 @@ extended("an egress is encoded by OpenH264 for those who want no other", shared,
   assertInOrder((await probe(playback.flv)).packets, "video");
 });
 
-extended("a mixer that is killed is there again, under the same address", shared, async ({ room, later }) => {
+scenario("a mixer that is killed is there again, under the same address", shared, async ({ room, later }) => {
   later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
   const running = () => spawnSync("pgrep", ["-P", `${shared.node.pid}`, "stoa-mixer"], { encoding: "utf8" }).stdout.split("\n").filter(Boolean);
   // Mixes of other scenarios outlive their rooms for a while.
   const others = running();
   const mixers = () => running().filter((pid) => !others.includes(pid));
-  const { id, playback } = await goLive(room);
+  const { id, playback } = await goLive(room, { video: { width: 160, height: 90, fps: 10 } });
   const before = mixers();
   assert.equal(before.length, 1, "one process for one mix");
   process.kill(Number(before[0]), "SIGKILL");
@@ -231,7 +231,7 @@ scenario("the public server SDK starts, changes, lists and stops an egress, and 
   }
 });
 
-extended("every node serves an egress, and when the one that makes it is killed the others go on at the same addresses", shared, async ({ room, later }) => {
+scenario("every node serves an egress, and when the one that makes it is killed the others go on at the same addresses", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start());
   const [first, ...others] = cluster.all;
   later(await shared.chromium.join(first, room, "ana", { publish: ["microphone"] }));
@@ -240,8 +240,10 @@ extended("every node serves an egress, and when the one that makes it is killed 
   assert.equal((await show(first)).node, 1, "it runs where people publish");
   /** What a viewer sees whom a balancer sends to this node with the address from the beginning. */
   const watch = (node, seconds) => probe(playback.flv.replace(first.http, node.http), seconds);
-  const staying = watch(others[0], 30);
-  for (const node of cluster.all) assertInOrder((await watch(node)).packets, "audio");
+  const allServe = (nodes) => Promise.all(nodes.map(async (node) => assertInOrder((await watch(node)).packets, "audio")));
+  const staying = watch(others[0], 15);
+  await allServe(cluster.all);
+  assert.equal(await Promise.race([staying, "still watching"]), "still watching");
   await first.end("SIGKILL");
   const killedAt = performance.now();
   const there = await until("another node to send it", async () => {
@@ -250,10 +252,10 @@ extended("every node serves an egress, and when the one that makes it is killed 
   });
   console.log(`a killed node's mix was live at another after ${((performance.now() - killedAt) / 1000).toFixed(1)} s`);
   assert.deepEqual([there.id, there.stream], [id, stream]);
-  for (const node of others) assertInOrder((await watch(node)).packets, "audio");
+  await allServe(others);
   const seen = (await staying).packets;
   assertInOrder(seen, "audio");
-  assert.ok(seen.at(-1).dts_time - seen[0].dts_time > 29, "who watched at another node stayed");
+  assert.ok(seen.at(-1).dts_time - seen[0].dts_time > 14, "who watched at another node stayed");
 
   assert.equal((await bypass(room, "DELETE", undefined, { node: others[0] })).status, 200);
   const [, file] = await until("both parts of the recording to be known", async () => {

@@ -10,7 +10,7 @@ import { Balancer } from "../../harness/balancer.mjs";
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER } from "../../harness/library.mjs";
-import { extended } from "../../harness/scenario.mjs";
+import { extended, scenario } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
 const SWITCHES = 50;
@@ -102,7 +102,7 @@ async function fiftySwitches({ room, later }) {
 
 extended("fifty switches disconnect no viewer, and audio stays within 100 ms of video", {}, fiftySwitches, { timeoutMs: 900_000 });
 
-extended("when the switcher's node dies, the backup goes on, and when its node dies too, the slate", {}, async ({ room, later }) => {
+scenario("when the switcher's node dies, the backup goes on, and when its node dies too, the slate", {}, async ({ room, later }) => {
   const { cluster, statusIs } = await start(later, room, await greenStill());
   const [first, second, third] = cluster.all;
   later(new Encoder(first, room, "red"));

@@ -1,16 +1,14 @@
-// A node outside `--dev`, where viewers need a signature, and the cards of its streams.
+// A node where viewers need a signature, and the cards of its streams.
 
 import { createHash } from "node:crypto";
 
 import { ok } from "../../../harness/chat.mjs";
-import { KEY, SECRET } from "../../../harness/node.mjs";
 import { token } from "../../../harness/token.mjs";
 
 const PLAY_KEY = "a key for viewers, long enough to be one";
 
 /** The environment of such a node. Push services may be on loopback. */
 export const SIGNED_PLAY = {
-  STOA_KEYS: `${KEY}: ${SECRET}`,
   STOA_LIVE__PUSH__OPEN: "true",
   STOA_LIVE__PLAY__KEYS: JSON.stringify([PLAY_KEY]),
   STOA_PUSH__PRIVATE_NETWORKS: "true",

@@ -1,0 +1,42 @@
+// Gets an operator into the console.
+
+import { chatToken } from "./chat.mjs";
+
+/** A token with all that the console needs, as `stoa token` makes it. */
+const consoleToken = () =>
+  chatToken({
+    sub: "operator",
+    im: undefined,
+    nodeAdmin: true,
+    imAdmin: true,
+    video: { roomCreate: true, roomList: true, roomAdmin: true, roomRecord: true },
+  });
+
+/**
+ * Pastes a token into the console's sign-in form, and waits until that is gone. The tab stays signed in.
+ *
+ * @param {import("puppeteer-core").Page} page
+ */
+export async function enterConsole(page) {
+  const field = await page.waitForSelector(".sign-in textarea[name=token]");
+  await field.evaluate((field, token) => {
+    field.value = token;
+    field.form.requestSubmit();
+  }, consoleToken());
+  await page.waitForSelector(".sign-in", { hidden: true });
+}
+
+/**
+ * Opens the console in a window of its own, and signs in.
+ *
+ * @param {import("./browser.mjs").Browser} browser
+ * @param {{http: string}} node
+ * @param {string} [address] What follows `/console`, such as `#rooms`.
+ * @param {{width: number, height: number}} [size]
+ * @returns {Promise<import("puppeteer-core").Page>}
+ */
+export async function openConsole(browser, node, address = "", size = undefined) {
+  const page = await browser.open(`${node.http}/console${address}`, size);
+  await enterConsole(page);
+  return page;
+}
