@@ -1,68 +1,160 @@
-//! Programs from conda-forge that the tests need. They are kept in the user's cache folder, where
-//! `tests/harness/conda.mjs` finds them.
+//! Programs from conda-forge: Node.js, and what the tests need and Debian lacks. They are kept in
+//! the user's cache folder, where `tests/harness/conda.mjs` finds them.
 
 use std::{
-    env, fs,
+    env::{
+        self,
+        consts::{ARCH, OS},
+    },
+    fs,
+    os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use crate::{
-    needs,
+    environments::Environment,
+    plan::Plan,
     run::{command, run},
+    system::exists,
 };
 
-/// Each has a folder of its own, so that none constrains the libraries of another.
-const TEST_PACKAGES: [&str; 2] = [
-    // The newest FFmpeg; Debian 12 has the oldest that is supported.
-    "ffmpeg=9",
-    // An S3 server that checks signatures.
-    "seaweedfs",
+/// A package with programs. Each has a folder of its own, so that none constrains the libraries of
+/// another.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Program {
+    /// The package and its version, as conda names them.
+    pub(crate) spec: &'static str,
+    /// Why it is needed.
+    pub(crate) reason: &'static str,
+    /// What is linked into [`Self::commands_folder`].
+    commands: &'static [&'static str],
+}
+
+/// The major version is pinned, because `node --test` selects and reports tests differently in
+/// each, and this program reads those reports.
+pub(crate) const NODE: Program = Program {
+    spec: "nodejs=20",
+    reason: "Node.js and npm, which build the pages and run the end-to-end tests",
+    commands: &["node", "npm", "npx"],
+};
+
+/// What `cargo xtask test` needs.
+pub(crate) const TEST_PROGRAMS: [&Program; 3] = [
+    &NODE,
+    &Program { spec: "ffmpeg=9", reason: "the newest FFmpeg that is supported", commands: &[] },
+    &Program { spec: "seaweedfs", reason: "an S3 server that checks signatures", commands: &[] },
 ];
+
+/// What installs on a machine without micromamba, of which neither Debian nor Ubuntu has a package.
+const INSTALLER: Environment<'static> = Environment::Python("xtask");
 /// The file that is written last. A folder without it is left from an interrupted installation.
 const STAMP: &str = "installed";
 
-/// Installs those of [`TEST_PACKAGES`] that are missing.
+impl Program {
+    /// The folder that the package is installed in.
+    ///
+    /// # Errors
+    ///
+    /// The user has no cache folder, or one that cannot be named in `PATH`.
+    pub(crate) fn prefix(&self) -> Result<PathBuf> {
+        Ok(cache_folder()?.join("stoa/conda").join(self.spec.replace('=', "-")))
+    }
+
+    /// The folder for `PATH`. The package's `bin` will not do: the programs of its dependencies,
+    /// such as `openssl`, would hide the system's.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Self::prefix`].
+    pub(crate) fn commands_folder(&self) -> Result<PathBuf> {
+        Ok(self.prefix()?.join("commands"))
+    }
+
+    /// Whether an installation has come to its end.
+    pub(crate) fn is_installed(&self) -> bool {
+        self.prefix().is_ok_and(|prefix| prefix.join(STAMP).exists())
+    }
+
+    /// Installs the package anew.
+    ///
+    /// # Errors
+    ///
+    /// As for [`install`].
+    pub(crate) fn install(&self) -> Result<()> {
+        let prefix = self.prefix()?;
+        install(&prefix, &[self.spec])?;
+
+        let folder = self.commands_folder()?;
+        for name in self.commands {
+            fs::create_dir_all(&folder)
+                .and_then(|()| symlink(Path::new("../bin").join(name), folder.join(name)))
+                .with_context(|| format!("cannot link {name} into {}", folder.display()))?;
+        }
+
+        let stamp = prefix.join(STAMP);
+        fs::write(&stamp, self.spec).with_context(|| format!("cannot write {}", stamp.display()))
+    }
+}
+
+/// Installs those of [`TEST_PROGRAMS`] that are missing.
 ///
 /// # Errors
 ///
 /// The installer fails.
 pub(crate) fn test_packages() -> Result<()> {
-    let folder = cache_folder()?.join("stoa/conda");
-    for spec in TEST_PACKAGES {
-        let prefix = folder.join(spec.replace('=', "-"));
-        if !prefix.join(STAMP).exists() {
-            install(&prefix, &[spec])?;
-            fs::write(prefix.join(STAMP), spec)?;
-        }
-    }
-    Ok(())
+    Plan::default().with_programs(&TEST_PROGRAMS).carry_out()
+}
+
+/// The name of this platform, if the programs cannot be installed on it.
+pub(crate) fn unsupported_platform() -> Option<String> {
+    let has_glibc = cfg!(target_env = "gnu");
+    let library = if OS == "linux" && !has_glibc { " without glibc" } else { "" };
+
+    let is_supported = OS == "linux" && has_glibc && matches!(ARCH, "x86_64" | "aarch64");
+    (!is_supported).then(|| format!("{OS} on {ARCH}{library}"))
+}
+
+/// The environment that [`install`] needs first; `None`: the machine has micromamba.
+pub(crate) fn installer() -> Option<Environment<'static>> {
+    (!exists("micromamba")).then_some(INSTALLER)
 }
 
 /// Replaces the folder `prefix` by an installation of these packages.
 ///
 /// # Errors
 ///
-/// The installer fails.
+/// The installer fails, or the environment of [`installer`] has not been made.
 pub(crate) fn install(prefix: &Path, specs: &[&str]) -> Result<()> {
     if prefix.exists() {
         fs::remove_dir_all(prefix)
             .with_context(|| format!("cannot remove {}", prefix.display()))?;
     }
 
-    // Neither Debian nor Ubuntu has a package of micromamba.
-    if !needs::exists("micromamba") {
-        needs::python_packages()?;
-        let mut installer = command("tests/.venv/bin/python3", &["tests/python/conda_install.py"]);
-        return run(installer.arg(prefix).args(specs));
-    }
-    let create = ["create", "-y", "-q", "--override-channels", "-c", "conda-forge", "-p"];
-    run(command("micromamba", &create).arg(prefix).args(specs))
+    let mut create = match installer() {
+        Some(environment) => {
+            let python = format!("{}/bin/python3", environment.destination());
+            command(&python, &["tests/python/conda_install.py"])
+        }
+        None => {
+            let options = ["create", "-y", "-q", "--override-channels", "-c", "conda-forge", "-p"];
+            command("micromamba", &options)
+        }
+    };
+    run(create.arg(prefix).args(specs))
 }
 
 fn cache_folder() -> Result<PathBuf> {
     let chosen = env::var_os("XDG_CACHE_HOME").filter(|folder| !folder.is_empty());
     let usual = || env::home_dir().map(|home| home.join(".cache"));
-    chosen.map(PathBuf::from).or_else(usual).context("neither XDG_CACHE_HOME nor HOME is set")
+    let folder = chosen.map(PathBuf::from).or_else(usual);
+    let folder = folder.context("neither XDG_CACHE_HOME nor HOME is set")?;
+
+    ensure!(
+        env::join_paths([&folder]).is_ok(),
+        "PATH cannot name {}, which has a colon: set XDG_CACHE_HOME to another folder",
+        folder.display()
+    );
+    Ok(folder)
 }

@@ -1,8 +1,12 @@
 //! Build and test automation. `cargo xtask --help` lists the commands; CI runs `cargo xtask test`
 //! and nothing else.
 //!
-//! - [`needs`]: what must be installed, why, and installing what is missing
-//! - [`conda`]: programs for the tests that Debian lacks
+//! - [`needs`]: what each task needs
+//! - [`plan`]: what of that is missing, said first and then installed
+//! - [`apt`]: the distribution's packages, with their reasons
+//! - [`conda`]: Node.js, and programs for the tests that Debian lacks
+//! - [`environments`]: the npm and Python packages inside the clone
+//! - [`obstacles`]: which tests this system cannot run, and why
 //! - [`system`]: the distribution that this runs on
 //! - [`up`]: builds and runs one node with the demo page
 //! - [`check`]: the steps that must pass before a change lands
@@ -18,14 +22,18 @@
 //! - [`sweep`]: simulations from many seeds
 //! - [`run`]: processes, their output and the clock
 
+mod apt;
 mod bench;
 mod check;
 mod conda;
+mod environments;
 mod failures;
 mod fuzz;
 mod lint;
 mod needs;
+mod obstacles;
 mod package;
+mod plan;
 mod reference;
 mod release;
 mod released;

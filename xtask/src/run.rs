@@ -1,6 +1,7 @@
 //! Processes, their output, and the one clock of this program.
 
 use std::{
+    env,
     io::{self, BufRead, BufReader, Write},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -8,6 +9,8 @@ use std::{
 };
 
 use anyhow::{Context, Result, anyhow, bail};
+
+use crate::conda;
 
 /// The root of the clone.
 pub(crate) fn root() -> &'static Path {
@@ -22,7 +25,7 @@ pub(crate) fn at(path: &str) -> PathBuf {
 
 /// The folder that cargo builds in.
 pub(crate) fn target() -> PathBuf {
-    at(std::env::var("CARGO_TARGET_DIR").as_deref().unwrap_or("target"))
+    at(env::var("CARGO_TARGET_DIR").as_deref().unwrap_or("target"))
 }
 
 /// Prints a line. A closed output is nobody's concern.
@@ -38,16 +41,38 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
-/// A command that runs in the root of the clone.
+/// The folders in which commands and their children look for programs: that of our own Node.js,
+/// which may not be installed yet, and then the user's.
+pub(crate) fn search_path() -> Vec<PathBuf> {
+    let own = conda::NODE.commands_folder().ok();
+    let inherited = env::var_os("PATH");
+
+    // This program also runs itself, and then inherits its own folder.
+    let others = inherited.iter().flat_map(env::split_paths);
+    let others = others.filter(|folder| Some(folder) != own.as_ref());
+    own.iter().cloned().chain(others).collect()
+}
+
+/// A command that runs in the root of the clone, with the [`search_path`].
 pub(crate) fn command(program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(args).current_dir(root()).stdin(Stdio::null());
+
+    // Only a cache folder with a colon in its name cannot be joined, and `conda` refuses that.
+    if let Ok(path) = env::join_paths(search_path()) {
+        command.env("PATH", path);
+    }
     command
+}
+
+/// A Node.js command.
+pub(crate) fn node(args: &[&str]) -> Command {
+    command("node", args)
 }
 
 /// A cargo command, by the cargo that runs this.
 pub(crate) fn cargo(args: &[&str]) -> Command {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| String::from("cargo"));
+    let cargo = env::var("CARGO").unwrap_or_else(|_| String::from("cargo"));
     command(&cargo, args)
 }
 
@@ -158,4 +183,24 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
         bail!("{typed} ended with {}: {}", out.status, String::from_utf8_lossy(&out.stderr).trim());
     }
     Ok(String::from_utf8_lossy(&out.stdout).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::env;
+
+    use super::{cargo, command, conda, idly, node, npm};
+
+    #[test]
+    fn every_command_finds_our_node_first() {
+        let own = conda::NODE.commands_folder().unwrap();
+
+        for command in [node(&[]), npm("web", &[]), cargo(&[]), idly(&command("sh", &[]))] {
+            let (_, path) = command.get_envs().find(|(name, _)| *name == "PATH").unwrap();
+            let folders: Vec<_> = env::split_paths(path.unwrap()).collect();
+
+            assert_eq!(folders[0], own);
+            assert!(!folders[1..].contains(&own));
+        }
+    }
 }

@@ -1,11 +1,24 @@
-//! The distribution that this runs on. The mixer links its FFmpeg, so it decides the name of the
-//! mixer's package and the base of the images.
+//! The system that this runs on: its programs, the user's rights, and the distribution. The mixer
+//! links the distribution's FFmpeg, which so decides the name of the mixer's package and the base
+//! of the images.
 
 use std::fs;
 
 use anyhow::{Context, Result, bail};
 
+use crate::run::{command, output, search_path};
+
 const OS_RELEASE: &str = "/etc/os-release";
+
+/// Whether the commands of this program would find `program`.
+pub(crate) fn exists(program: &str) -> bool {
+    search_path().iter().any(|folder| folder.join(program).is_file())
+}
+
+/// Whether packages can be installed without asking for a password.
+pub(crate) fn is_root() -> bool {
+    output(&mut command("id", &["-u"])).is_ok_and(|uid| uid.trim() == "0")
+}
 
 /// A release of a Linux distribution, as os-release(5) describes it.
 #[derive(Debug)]

@@ -12,6 +12,8 @@ use crate::{
 
 const MIXER: &str = "stoa-mixer";
 const MIXER_VARIABLE: &str = "STOA_EGRESS__WORKER";
+/// Tells the mixer's build that [`up`] has named its packages already.
+const ANNOUNCED_VARIABLE: &str = "XTASK_PACKAGES_ANNOUNCED";
 
 /// What to build, and how to run it.
 #[derive(Args)]
@@ -30,8 +32,13 @@ pub(crate) struct Up {
 /// Installs what is missing, builds, and becomes `stoa serve --dev`, so that signals reach the node
 /// itself. The mixer is built meanwhile.
 pub(crate) fn up(Up { release, no_mixer, serve }: &Up) -> Result<()> {
-    // sudo asks for its password at the start, not in the middle of the node's log.
-    needs::packages(if *no_mixer || needs::is_root() { For::Up } else { For::Mixer })?;
+    let purpose = if *no_mixer { For::Up } else { For::Mixer };
+    needs::announce_packages(purpose);
+
+    // Root gets the mixer's packages while the node serves. But sudo should ask for its password at
+    // the start, not in the middle of the node's log.
+    needs::announced_packages(if needs::is_root() { For::Up } else { purpose })?;
+
     run(&mut cargo_build("stoa", *release))?;
     let stoa = stoa(*release);
     let mut node = command(&stoa, &["serve", "--dev"]);
@@ -44,7 +51,7 @@ pub(crate) fn up(Up { release, no_mixer, serve }: &Up) -> Result<()> {
         }
         let mut build = command("nice", &["-n", "19"]);
         build.arg(env::current_exe()?).arg("mixer").args(release.then_some("--release"));
-        build.spawn().context("cannot start the mixer's build")?;
+        build.env(ANNOUNCED_VARIABLE, "1").spawn().context("cannot start the mixer's build")?;
     }
     say(&format!("the page will be at http://127.0.0.1:{}/ ; Ctrl-C stops the node", port(serve)));
     Err(node.args(serve).exec()).with_context(|| format!("cannot start {stoa}"))
@@ -52,7 +59,11 @@ pub(crate) fn up(Up { release, no_mixer, serve }: &Up) -> Result<()> {
 
 /// Installs the mixer's libraries and builds it.
 pub(crate) fn mixer(release: bool) -> Result<()> {
-    needs::packages(For::Mixer)?;
+    if env::var_os(ANNOUNCED_VARIABLE).is_none() {
+        needs::announce_packages(For::Mixer);
+    }
+    needs::announced_packages(For::Mixer)?;
+
     run(cargo_build(MIXER, release).arg("--quiet"))?;
     say("the mixer is built");
     Ok(())
