@@ -127,6 +127,7 @@ const PACKAGES: &[Package] = &[
     Package("pulseaudio", For::Test, "its loudspeaker"),
     Package("chromium-sandbox", For::Test, "its browser's sandbox, where user namespaces are off"),
     Package("tesseract-ocr", For::Test, "reads the numbers in sprites, and burnt-in subtitles"),
+    Package("fonts-dejavu-core", For::Test, "the letters of the texts that the engines read"),
     Package("procps", For::Test, "pgrep, which finds the workers of a node"),
     Package("curl", For::Test, "calls the node in the commands of the manual"),
     Package("jq", For::Test, "reads JSON in those commands"),
