@@ -13,6 +13,9 @@ const run = promisify(execFile);
 const PORT = 2775;
 const RAW_IP = 101;
 
+/** Debian 12's tshark prints a boolean as a digit, and Debian 13's as a word. */
+const withNumericBoolean = (value) => ({ True: "1", False: "0" })[value] ?? value;
+
 /**
  * Lets tshark read the bytes that a peer received, from a capture file with one PDU a packet. Returns an object of the
  * given fields for each PDU, and `fault` if tshark finds one.
@@ -26,7 +29,7 @@ export async function dissect(protocol, chunks, fields) {
     const options = ["-n", "-r", file, "-d", `tcp.port==${PORT},${protocol}`, "-o", "smpp.decode_sms_over_smpp:GSM 7-bit", "-T", "json"];
     const { stdout } = await run("tshark", [...options, ...asked], { maxBuffer: 1 << 30, env: { ...process.env, HOME: folder } });
     return JSON.parse(stdout).map(({ _source: { layers } }) => ({
-      ...Object.fromEntries(fields.map((field) => [field, layers[field]?.join("")])),
+      ...Object.fromEntries(fields.map((field) => [field, layers[field]?.map(withNumericBoolean).join("")])),
       fault: layers["_ws.malformed"] ?? layers["_ws.expert.message"],
     }));
   } finally {
