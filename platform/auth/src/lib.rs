@@ -15,7 +15,8 @@ use proto::error::ErrorCode;
 use serde::Deserialize;
 
 mod claims;
-#[cfg(any(test, feature = "fixtures"))]
+// Not behind a feature, with which the crate and its users would be compiled twice.
+#[doc(hidden)]
 pub mod fixtures;
 mod invalid_claim;
 pub mod invite_link;

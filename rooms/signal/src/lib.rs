@@ -8,7 +8,8 @@
 //! that to live streams; [`web_egress`] that to page recording; [`open_rooms`] what chat knows of
 //! calls.
 
-#[cfg(any(test, feature = "fixtures"))]
+// Not behind a feature, with which the crate and its users would be compiled twice.
+#[doc(hidden)]
 pub mod fixtures;
 pub mod livekit;
 pub mod node_api;

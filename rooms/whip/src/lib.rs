@@ -2,7 +2,8 @@
 //!
 //! Both parsers are pure and bounded. The endpoints are the gateway's.
 
-#[cfg(any(test, feature = "fixtures"))]
+// Not behind a feature, with which the crate and its users would be compiled twice.
+#[doc(hidden)]
 pub mod fixtures;
 pub mod offer;
 pub mod sdpfrag;

@@ -4,6 +4,7 @@ use super::{File, edges::Graph};
 
 /// A crate may use those of its own folder, and of the folders before it.
 pub(crate) const ORDER: &[&str] = &[
+    "workspace-hack",
     "proto",
     "sfu",
     "mesh",
