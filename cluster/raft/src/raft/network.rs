@@ -21,7 +21,12 @@ use openraft::{
     },
     type_config::alias::WatchReceiverOf,
 };
-use tokio::{fs::File, io::AsyncReadExt, task::AbortHandle, time::timeout};
+use tokio::{
+    fs::File,
+    io::AsyncReadExt,
+    task::AbortHandle,
+    time::{sleep, timeout},
+};
 
 use super::{
     heartbeats::{Heartbeat, HeartbeatFilter},
@@ -43,6 +48,9 @@ const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
 const INSTALL_BYTES_PER_SECOND: u64 = 1 << 20;
 /// Waiting for a stream to open.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
+/// The pause after a stream of entries did not open. openraft backs off only while its entries are
+/// read, so it would ask again at once, and spin for as long as the link refuses at once.
+const REOPEN_AFTER: Duration = Duration::from_millis(50);
 
 type CommittedLeader = openraft::type_config::alias::CommittedLeaderIdOf<Types>;
 
@@ -189,6 +197,9 @@ impl RaftNetworkV2<Types> for Client {
             let begun =
                 self.links.begin(node_id(self.target), ConnectionClass::Main, Service::Append);
             let begun = timeout(OPEN_TIMEOUT, begun).await.unwrap_or(Err(LinkError::Timeout));
+            if begun.is_err() && self.heartbeats.is_none() {
+                sleep(REOPEN_AFTER).await;
+            }
             let (mut sender, receiver) = begun.map_err(rpc_error)?;
             let mut input = stream::iter(heartbeat).chain(input);
             let writer = tokio::spawn(async move {
