@@ -110,7 +110,7 @@ pub(crate) fn proof_behind(bytes: &[u8], damaged_at: usize) -> Option<usize> {
     let mut from = damaged_at;
     loop {
         let rest = bytes.get(from..)?;
-        let hit = rest.windows(MAGIC.len()).position(|window| window == MAGIC)?;
+        let hit = memchr::memmem::find(rest, &MAGIC)?;
         let magic_at = from.checked_add(hit)?;
         let at = magic_at.checked_sub(MAGIC_AT);
         if let Some(at) = at.filter(|at| *at > damaged_at)
