@@ -10,7 +10,8 @@
 //! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
 //! those that it advertises, and `public_address` the one found by STUN; `preflight` the checks
 //! before a start; `operator` the command that adds one; `edge` the process of an edge;
-//! `signals` those that stop the program; `models` the command that installs engines.
+//! `signals` those that stop the program; `models` the command that installs engines; `host`
+//! what surrounds a node; [`in_process`] a node for tests.
 
 mod addresses;
 mod chat_services;
@@ -20,6 +21,8 @@ mod config;
 mod defects;
 mod edge;
 mod files;
+mod host;
+pub mod in_process;
 mod invite;
 mod library;
 mod limits;
@@ -156,7 +159,7 @@ fn run(command: Command) -> anyhow::Result<()> {
             let config = Config { public_ip: public_address::discover(&config)?, ..config };
             close_folders(&config);
             raise_file_limit();
-            runtime()?.block_on(wiring::serve(config))
+            runtime()?.block_on(async { wiring::serve(config, host::Host::machine()?).await })
         }
         Command::Check { config, flags } => {
             let config = Config::with_flags(config.as_deref(), flags).and_then(reload::checked);

@@ -22,7 +22,7 @@ use proto::{
     time::LogTime,
 };
 
-use crate::config::Config;
+use crate::{config::Config, host::SimulatedCluster};
 
 /// A refused client that may try again waits this long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -36,10 +36,15 @@ pub(crate) async fn start(
     config: &Config,
     addresses: &[IpAddr],
     index: &Index,
+    simulation: Option<SimulatedCluster>,
 ) -> anyhow::Result<(ClusterHandle, LogClient, JoinService)> {
     let local = local(config, addresses);
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
-    let config = cluster_join::prepare(&local).await?;
+    let mut config = cluster_join::prepare(&local).await?;
+    if let Some(simulation) = simulation {
+        simulation.adapt(&mut config);
+    }
+
     let replica = Replica::default();
     let dispatcher = Dispatcher::of(&replica);
     let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;

@@ -10,7 +10,7 @@ use im_core::resume_buffer::Close;
 use im_server::{Chat, Mint};
 use live_service::LiveService;
 use operators::OperatorService;
-use platform_http::Clock;
+use platform_http::{Clock, handoff::Handoff};
 use platform_log::LogClient;
 use platform_tls::Tls;
 use proto::{egress::command::Quota, media::Codec};
@@ -28,6 +28,7 @@ use tokio::{
 use crate::{
     chat_services::ChatServices,
     config::Config,
+    host::Host,
     library::MediaService,
     media::Media,
     reload::{Reloader, SharedSettings},
@@ -47,13 +48,14 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 ///
 /// # Errors
 /// A port is taken, or the system refuses threads or sockets.
-pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
+pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let addresses = prepare_host(&config)?;
-    let (mut signals, hangups) = (StopSignals::new()?, signal(SignalKind::hangup())?);
+    let Host { mut signals, connections, recorder, simulation } = host;
+    let hangups = signal(SignalKind::hangup())?;
     let index = im_search::Index::default();
-    let starting = systemd::while_starting(crate::log::start(&config, &addresses, &index));
+    let starting = crate::log::start(&config, &addresses, &index, simulation);
     let (cluster, log, join) = tokio::select! {
-        started = Box::pin(starting) => started.context("starting the log")?,
+        started = Box::pin(systemd::while_starting(starting)) => started.context("starting the log")?,
         () = signals.next() => return Ok(()),
     };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
@@ -63,12 +65,11 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
     let Media { live, shards, gauges, requests, routes, tcp, .. } = media;
-    let metrics =
-        Metrics::start(shards.clone(), gauges.clone(), cluster.clone(), config.data.clone())?;
+    let metrics = Metrics::new(recorder, &shards, &gauges, &cluster, &config.data);
     let process = start_process(&config, &requests, &cluster)?;
 
     let (reloads, reload_requests) = mpsc::channel(1);
-    let mut api = gateway_config(&config, &shared, &live, reloads);
+    let mut api = gateway_config(&config, &shared, &live, reloads, connections);
     let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
@@ -351,6 +352,7 @@ fn gateway_config(
     shared: &SharedSettings,
     live: &LiveService,
     reloads: mpsc::Sender<ReloadRequest>,
+    handoff: Handoff,
 ) -> gateway::Config {
     let all = [Codec::Opus, Codec::Vp8, Codec::H264, Codec::Vp9, Codec::Av1];
     let chosen: Vec<Codec> =
@@ -360,6 +362,7 @@ fn gateway_config(
         dev: config.dev,
         region: config.cluster.region.clone(),
         reloads: Some(reloads),
+        handoff,
         codecs: if chosen.is_empty() { all.to_vec() } else { chosen },
         brand: shared.brand.clone(),
         rooms: shared.rooms.clone(),

@@ -2,17 +2,46 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use proto::time::LogTime;
 use tokio::time::Instant;
+
+/// Where a node takes the time from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TimeSource {
+    /// The machine's clocks, whatever the runtime makes of time.
+    Machine,
+    /// The clock of the runtime, which a test may pause.
+    Runtime {
+        /// An instant of that clock.
+        origin: Instant,
+        /// The wall time at `origin`.
+        time_at_origin: LogTime,
+    },
+}
+
+impl TimeSource {
+    /// Milliseconds since the Unix epoch. The machine's clock may jump.
+    #[must_use]
+    pub fn unix_ms(self) -> u64 {
+        match self {
+            Self::Machine => unix_ms(),
+            Self::Runtime { origin, time_at_origin } => (time_at_origin + origin.elapsed()).0,
+        }
+    }
+
+    /// A reading of the clock that never jumps.
+    #[expect(clippy::disallowed_methods, reason = "this is the clock module")]
+    pub(crate) fn monotonic(self) -> std::time::Instant {
+        match self {
+            Self::Machine => std::time::Instant::now(),
+            Self::Runtime { .. } => instant().into_std(),
+        }
+    }
+}
 
 /// Monotonic time, for deadlines.
 pub(crate) fn instant() -> Instant {
     Instant::now()
-}
-
-/// As [`instant`], but of the machine, whatever a simulation makes of time.
-#[expect(clippy::disallowed_methods, reason = "this is the clock module")]
-pub(crate) fn monotonic() -> std::time::Instant {
-    std::time::Instant::now()
 }
 
 #[expect(clippy::disallowed_methods, reason = "this is the clock module")]

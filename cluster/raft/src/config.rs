@@ -5,7 +5,7 @@ use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use mesh::{Connect, MemoryNetwork, pki::Identity};
 use proto::id::NodeId;
 
-use crate::{level::LevelOptions, log, member::Member, raft::Timing, store};
+use crate::{clock::TimeSource, level::LevelOptions, log, member::Member, raft::Timing, store};
 
 /// Where a new node comes from. A node with data goes on with what it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +47,8 @@ pub struct Config {
     pub start: Start,
     /// How nodes reach each other.
     pub link: LinkConfig,
+    /// Where log time comes from.
+    pub time: TimeSource,
     /// How quickly a dead leader is replaced.
     pub timing: Timing,
     /// A command without an outcome by then is refused or unknown.
@@ -71,6 +73,7 @@ impl Config {
             member: Member::default(),
             start: Start::Bootstrap,
             link: LinkConfig::Alone,
+            time: TimeSource::Machine,
             timing: Timing::default(),
             propose_timeout: Duration::from_secs(5),
             snapshot_after_bytes: 1 << 30,

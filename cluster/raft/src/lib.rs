@@ -28,7 +28,8 @@
 //! `addresses` and `location` the members' addresses; `skip` commands that panic; `watches` and
 //! `status` cluster status, and `report` its logging; `owner` ownership of the data folder;
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken;
-//! `distance` nodes too far away to vote; `single_node` the parking of timers.
+//! `distance` nodes too far away to vote; `single_node` the parking of timers;
+//! `queue_worker` where the writer and the applier run.
 
 mod addresses;
 mod clock;
@@ -51,6 +52,7 @@ mod owner;
 mod pacing;
 mod pending_proposals;
 mod proposer;
+mod queue_worker;
 mod raft;
 mod read_index;
 mod report;
@@ -74,6 +76,7 @@ use proto::{
 use tokio::sync::mpsc;
 
 pub use self::{
+    clock::TimeSource,
     config::{Config, LinkConfig, Start},
     error::{ProposeError, StartError},
     file::free_bytes,

@@ -22,7 +22,7 @@ use mesh::{Peers, RpcClient, Service};
 use proto::id::NodeId;
 use tokio::{sync::Notify, time::sleep};
 
-use crate::clock;
+use crate::clock::TimeSource;
 
 /// Clocks that differ by less agree, in milliseconds.
 const AGREE_MS: u64 = 1_000;
@@ -42,6 +42,7 @@ const LEAD_WARNED_MS: u64 = 10 * AGREE_MS;
 /// The best estimate of the current time, in milliseconds.
 #[derive(Debug)]
 pub(crate) struct ClusterClock {
+    source: TimeSource,
     start: Instant,
     /// What is believed to have been the time since the Unix epoch at `start`.
     began: AtomicI64,
@@ -53,21 +54,31 @@ pub(crate) struct ClusterClock {
 }
 
 impl ClusterClock {
-    /// The machine's clock, until others were heard.
-    pub(crate) fn new() -> Self {
-        let (start, began) = (clock::monotonic(), signed(clock::unix_ms()));
-        let began = AtomicI64::new(began);
-        let slow_began = AtomicI64::new(0);
-        Self { start, began, slow_began, is_wrong: AtomicBool::new(false), doubted: Notify::new() }
+    /// The node's own clock, until others were heard.
+    pub(crate) fn new(source: TimeSource) -> Self {
+        Self {
+            source,
+            start: source.monotonic(),
+            began: AtomicI64::new(signed(source.unix_ms())),
+            slow_began: AtomicI64::new(0),
+            is_wrong: AtomicBool::new(false),
+            doubted: Notify::new(),
+        }
     }
 
     fn running(&self) -> i64 {
-        i64::try_from(self.start.elapsed().as_millis()).unwrap_or(i64::MAX)
+        let running = self.source.monotonic().saturating_duration_since(self.start);
+        i64::try_from(running.as_millis()).unwrap_or(i64::MAX)
+    }
+
+    /// Milliseconds since the Unix epoch by this node's clock alone, right or wrong.
+    pub(crate) fn own_time(&self) -> u64 {
+        self.source.unix_ms()
     }
 
     /// Milliseconds since the Unix epoch.
     pub(crate) fn now(&self) -> u64 {
-        let own = clock::unix_ms();
+        let own = self.own_time();
         let believed = self.began.load(Ordering::Relaxed).saturating_add(self.running());
         let believed = u64::try_from(believed).unwrap_or_default();
         if own.abs_diff(believed) <= AGREE_MS {
@@ -152,7 +163,7 @@ impl ClusterClock {
     }
 
     fn settle(&self, others: Vec<i64>) {
-        let own = signed(clock::unix_ms()).saturating_sub(self.running());
+        let own = signed(self.own_time()).saturating_sub(self.running());
         let began = majority_time(own, self.began.load(Ordering::Relaxed), others);
         self.began.store(began, Ordering::Relaxed);
         let ahead_ms = own.saturating_sub(began);
@@ -193,7 +204,7 @@ fn signed(ms: u64) -> i64 {
 mod tests {
     use std::{sync::atomic::Ordering, time::Duration};
 
-    use super::{AGREE_MS, ClusterClock, NodeId, majority_time, nodes_to_ask};
+    use super::{AGREE_MS, ClusterClock, NodeId, TimeSource, majority_time, nodes_to_ask};
 
     const HOUR: i64 = 3_600_000;
 
@@ -229,7 +240,7 @@ mod tests {
 
     #[test]
     fn a_clock_that_jumped_is_not_followed() {
-        let clock = ClusterClock::new();
+        let clock = ClusterClock::new(TimeSource::Machine);
         let right = clock.now();
         assert!(right.abs_diff(crate::clock::unix_ms()) < AGREE_MS);
         // As if the machine's clock had gone an hour ahead.
@@ -241,7 +252,7 @@ mod tests {
 
     #[test]
     fn log_time_that_is_ahead_runs_at_half_speed_until_the_clock_catches_up() {
-        let mut clock = ClusterClock::new();
+        let mut clock = ClusterClock::new(TimeSource::Machine);
         let now = clock.now();
         let hour = HOUR.unsigned_abs();
         let minutes = |time: u64| (time - now + 30_000) / 60_000;

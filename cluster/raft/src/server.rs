@@ -29,7 +29,6 @@ use tokio::{
 
 use crate::{
     addresses::AddressBook,
-    clock,
     group_commit::Submission,
     log_time::ClusterClock,
     membership::{self, MembershipManager},
@@ -111,7 +110,7 @@ impl Server {
             }
             Service::Time => {
                 let Some(()) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, Ok::<_, LinkError>(clock::unix_ms())).await
+                answer(sender, Ok::<_, LinkError>(self.clock.own_time())).await
             }
             Service::Admin => {
                 let Some(asked) = receiver.receive_value::<membership::Change>().await? else {

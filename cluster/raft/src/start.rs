@@ -78,7 +78,7 @@ fn open(config: &Config) -> Result<OpenStores, StartError> {
     // Before the log: recovery would cut off records that it does not know.
     level::check(level::marked(&config.dir)?, config.level.highest)?;
     // The log's lock keeps a second process out of everything.
-    let log = Log::open(&config.dir.join("log"), config.log)?;
+    let log = Log::open_on(config.time, &config.dir.join("log"), config.log)?;
     open_rows(config, log.clone()).inspect_err(|_| drop(log.close_and_wait()))
 }
 
@@ -193,7 +193,7 @@ pub async fn start<M: StateMachine>(
     let pending = Arc::new(PendingProposals::new(config.node.0, clock::incarnation()));
     let (events, received) = mpsc::channel(EVENTS_MAX);
     let (applied, applied_seen) = watch::channel(None);
-    let clock = Arc::new(ClusterClock::new());
+    let clock = Arc::new(ClusterClock::new(config.time));
     let parts = ApplierParts {
         store: stores.store.clone(),
         snapshots: stores.snapshots.clone(),
@@ -263,7 +263,8 @@ async fn replay<M: StateMachine>(
     parts: ApplierParts<M::Outcome>,
 ) -> Result<(Raft, ClusterTasks), StartError> {
     let (live, level) = (Arc::clone(&parts.live), Arc::clone(&parts.level));
-    let started = tokio::task::spawn_blocking(move || machine::start(machine, parts));
+    let time = config.time;
+    let started = tokio::task::spawn_blocking(move || machine::start(time, machine, parts));
     let (host, applier) = started.await.map_err(io::Error::other)??;
     let flusher = start_flusher(&stores.store, level.failed.clone())?;
     let running = ClusterTasks { tasks: JoinSet::new(), applier, flusher };

@@ -64,6 +64,9 @@ pub(crate) struct Flags {
     pub(crate) bind: Option<IpAddr>,
     #[command(flatten)]
     pub(crate) join: cluster_join::JoinFlags,
+    /// The system chooses the ports that follow from `port_base`, for nodes that share a process.
+    #[arg(skip)]
+    pub(crate) free_ports: bool,
 }
 
 /// What a reload reads again.
@@ -277,10 +280,20 @@ impl Config {
             .map_err(|fault| anyhow::anyhow!("path_prefix {fault}"))
     }
 
+    /// The port at this distance from `port_base`.
+    const fn port(&self, distance: u16) -> u16 {
+        if self.source.flags.free_ports { 0 } else { self.port_base + distance }
+    }
+
+    /// Whether the ports were not moved, so that protocols may take their well-known ones.
+    pub(crate) const fn has_usual_ports(&self) -> bool {
+        self.port(0) == PORT_BASE
+    }
+
     /// Where HTTP and WebSocket listen.
     #[must_use]
     pub(crate) const fn http(&self) -> SocketAddr {
-        SocketAddr::new(self.bind, self.port_base)
+        SocketAddr::new(self.bind, self.port(0))
     }
 
     /// The address the media ports listen on.
@@ -295,19 +308,19 @@ impl Config {
     /// Where media over TCP listens.
     #[must_use]
     pub(crate) const fn ice_tcp(&self) -> SocketAddr {
-        SocketAddr::new(self.media_bind(), self.port_base + 1)
+        SocketAddr::new(self.media_bind(), self.port(1))
     }
 
     /// Where a shard's media over UDP listens.
     #[must_use]
     pub(crate) const fn udp(&self, shard: u8) -> SocketAddr {
-        SocketAddr::new(self.media_bind(), self.port_base + 2 + shard as u16)
+        SocketAddr::new(self.media_bind(), self.port(2 + shard as u16))
     }
 
     /// Where RTMP listens: on its well-known port, unless the others were moved.
     #[must_use]
     pub(crate) const fn rtmp(&self) -> SocketAddr {
-        let port = if self.port_base == PORT_BASE { 1935 } else { self.port_base + 11 };
+        let port = if self.has_usual_ports() { 1935 } else { self.port(11) };
         SocketAddr::new(self.bind, port)
     }
 
@@ -323,7 +336,7 @@ impl Config {
     /// Where node links listen.
     #[must_use]
     pub(crate) const fn links(&self) -> SocketAddr {
-        SocketAddr::new(self.bind, self.port_base + 10)
+        SocketAddr::new(self.bind, self.port(10))
     }
 
     /// The node's program and its settings for upgrades.

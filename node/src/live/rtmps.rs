@@ -7,7 +7,7 @@ use live_origin::rtmp::RtmpServer;
 use platform_tls::Tls;
 use tokio::net::TcpListener;
 
-use crate::config::{Config, PORT_BASE};
+use crate::config::Config;
 
 /// The port after RTMP's, which other servers use too.
 const USUAL_PORT: u16 = 1936;
@@ -18,7 +18,7 @@ pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
         Some(port) => port,
         // The certificate is for TURN alone.
         None if config.tls.port == 0 => 0,
-        None if config.port_base == PORT_BASE => USUAL_PORT,
+        None if config.has_usual_ports() => USUAL_PORT,
         // The mesh has this number on UDP, so a node's range of ports stays as wide as it was.
         None => config.links().port(),
     };

@@ -6,7 +6,7 @@ use anyhow::{Context as _, anyhow};
 use live_origin::srt::{self, SrtServer};
 use live_service::LiveService;
 
-use crate::config::{Config, PORT_BASE};
+use crate::config::Config;
 
 /// The port that Tencent Cloud and most examples use.
 const USUAL_PORT: u16 = 9000;
@@ -15,7 +15,7 @@ const USUAL_PORT: u16 = 9000;
 pub(crate) fn address(config: &Config) -> Option<SocketAddr> {
     let port = match config.live.srt_port {
         Some(port) => port,
-        None if config.port_base == PORT_BASE => USUAL_PORT,
+        None if config.has_usual_ports() => USUAL_PORT,
         // RTMP has this number on TCP, so a node's range of ports stays as wide as it was.
         None => config.rtmp().port(),
     };

@@ -1,7 +1,11 @@
 //! Metrics: collects a scrape from the recorder, the control loop, the shards, the cluster and the
 //! kernel. [`platform_metrics`] names and describes them.
 
-use std::{net::SocketAddr, path::PathBuf, sync::OnceLock};
+use std::{
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    sync::OnceLock,
+};
 
 use anyhow::Context as _;
 use axum::{Router, routing::get};
@@ -43,17 +47,21 @@ pub(crate) struct Metrics {
 
 impl Metrics {
     /// Gathers the sources.
-    ///
-    /// # Errors
-    /// No recorder is installed.
-    pub(crate) fn start(
-        shards: Vec<ShardHandle>,
-        gauges: watch::Receiver<NodeGauges>,
-        log: cluster_raft::ClusterHandle,
-        data: PathBuf,
-    ) -> anyhow::Result<Self> {
-        let recorder = RECORDER.get().context("telemetry has not started")?.clone();
-        Ok(Self { recorder, shards, gauges, log, data, started_at: log_time().as_secs() })
+    pub(crate) fn new(
+        recorder: PrometheusHandle,
+        shards: &[ShardHandle],
+        gauges: &watch::Receiver<NodeGauges>,
+        log: &cluster_raft::ClusterHandle,
+        data: &Path,
+    ) -> Self {
+        Self {
+            recorder,
+            shards: shards.to_vec(),
+            gauges: gauges.clone(),
+            log: log.clone(),
+            data: data.to_owned(),
+            started_at: log_time().as_secs(),
+        }
     }
 
     /// The route `/metrics`.
@@ -133,7 +141,7 @@ pub(crate) fn edge_metrics(
     shards: Vec<ShardHandle>,
     streams: StreamRegistry,
 ) -> anyhow::Result<Router> {
-    let recorder = RECORDER.get().context("telemetry has not started")?;
+    let recorder = recorder()?;
     let started_at = log_time().as_secs();
     let render = move || async move {
         let mut scrape = Exposition::from_recorder(&recorder.render());
@@ -154,8 +162,16 @@ pub(super) fn install_recorder() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The recorder of this process.
+///
+/// # Errors
+/// None is installed.
+pub(crate) fn recorder() -> anyhow::Result<&'static PrometheusHandle> {
+    RECORDER.get().context("telemetry has not started")
+}
+
 /// Starts the recorder's gauges and labelled counters at zero.
-fn register_series() {
+pub(crate) fn register_series() {
     for name in [
         "stoa_gateway_sessions",
         "stoa_im_sockets",

@@ -8,7 +8,7 @@ mod readings;
 mod version;
 
 pub(crate) use self::{
-    metrics::{Metrics, edge_metrics},
+    metrics::{Metrics, edge_metrics, recorder, register_series},
     version::{build, version},
 };
 

@@ -3,7 +3,8 @@
 use super::{File, budget::is_test};
 
 /// The only files of tests that may know of time passing: how they wait for a condition.
-const WAITS: &[&str] = &["tests/harness/wait.mjs", "tests/python/wait.py"];
+const WAITS: &[&str] =
+    &["node/tests/it/harness/time.rs", "tests/harness/wait.mjs", "tests/python/wait.py"];
 /// This rule names what it looks for.
 const SELF: &str = "xtask/src/tidy/";
 

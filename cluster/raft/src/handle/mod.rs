@@ -7,7 +7,6 @@ use std::{
     io::{self, Write},
     path::PathBuf,
     sync::{Arc, atomic::AtomicBool},
-    thread::JoinHandle,
     time::Duration,
 };
 
@@ -30,6 +29,7 @@ use crate::{
     membership::{Change, ChangeError, MembershipManager},
     pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::QueuedCommand,
+    queue_worker::WorkerHandle,
     raft::{Raft, machine, snapshot::Snapshots, types::LogId},
     read_index::{Freshness, read_index},
     store::{Flusher, Store, StoreError},
@@ -48,7 +48,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Tasks and threads to stop at shutdown.
 pub(crate) struct ClusterTasks {
     pub(crate) tasks: JoinSet<()>,
-    pub(crate) applier: JoinHandle<()>,
+    pub(crate) applier: WorkerHandle,
     pub(crate) flusher: Flusher,
 }
 
@@ -58,7 +58,7 @@ impl ClusterTasks {
         self.tasks.shutdown().await;
         let Self { applier, flusher, .. } = self;
         let ended = tokio::task::spawn_blocking(move || {
-            let _panicked = applier.join();
+            applier.join();
             if flush {
                 flusher.stop();
             } else {

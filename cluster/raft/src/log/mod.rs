@@ -23,7 +23,6 @@ use std::{
     ops::Range,
     path::{Path, PathBuf},
     sync::Arc,
-    thread,
 };
 
 use bytes::Bytes;
@@ -32,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
 use self::{index::Index, wal_writer::WalWriter};
+use crate::{clock::TimeSource, queue_worker};
 
 /// Requests that wait for the writer before `append` waits too.
 const REQUESTS_MAX: usize = 4096;
@@ -179,6 +179,15 @@ impl Log {
     /// # Errors
     /// [`LogError`], see its variants.
     pub fn open(dir: &Path, options: Options) -> Result<Self, LogError> {
+        Self::open_on(TimeSource::Machine, dir, options)
+    }
+
+    /// As [`Log::open`], for a node that runs on `time`.
+    pub(crate) fn open_on(
+        time: TimeSource,
+        dir: &Path,
+        options: Options,
+    ) -> Result<Self, LogError> {
         let at = |source| LogError::Io { path: dir.to_owned(), source };
         fs::create_dir_all(dir).map_err(at)?;
         let lock = segment::lock(dir)?;
@@ -186,7 +195,7 @@ impl Log {
         let shared = Arc::new(LogInner { index: Mutex::new(index) });
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let committer = WalWriter::new(Arc::clone(&shared), queue, writer, lock);
-        thread::Builder::new().name("log".into()).spawn(move || committer.run()).map_err(at)?;
+        queue_worker::spawn("log", time, committer).map_err(at)?;
         Ok(Self { shared, requests })
     }
 

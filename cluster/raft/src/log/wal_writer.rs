@@ -19,6 +19,7 @@ use super::{
     segment::{self, HEAD_BYTES_MAX, Head, Segment},
     summary::{self, SegmentSummary},
 };
+use crate::queue_worker::QueueWorker;
 
 /// A group ends when it has this many bytes, so that its first writers do not wait for its last.
 const GROUP_BYTES_MAX: usize = 4 << 20;
@@ -73,6 +74,30 @@ pub(super) struct WalWriter {
     lock: File,
 }
 
+/// Runs until the log is dropped or closed, or a write fails.
+impl QueueWorker for WalWriter {
+    type Task = Request;
+
+    fn queue(&mut self) -> &mut mpsc::Receiver<Request> {
+        &mut self.queue
+    }
+
+    fn work(mut self, first: Request) -> Option<Self> {
+        let (Group { callbacks, closes, .. }, outcome) = self.write_group(first);
+        if let Err(error) = outcome {
+            tracing::error!(%error, "write-ahead log write failed; stopping the node");
+            self.fail(callbacks, &error);
+            return None;
+        }
+
+        // A writer that closes is dropped here, so the folder is free before the caller hears of
+        // it.
+        let next = Some(self).filter(|_| !closes);
+        callbacks.into_iter().for_each(|done| done(Ok(())));
+        next
+    }
+}
+
 impl WalWriter {
     pub(super) const fn new(
         shared: Arc<LogInner>,
@@ -81,27 +106,6 @@ impl WalWriter {
         lock: File,
     ) -> Self {
         Self { shared, queue, writer, buffer: Vec::new(), lock }
-    }
-
-    /// Runs until the log is dropped or closed, or a write fails.
-    pub(super) fn run(mut self) {
-        while let Some(first) = self.queue.blocking_recv() {
-            let (mut group, outcome) = self.write_group(first);
-            let callbacks = std::mem::take(&mut group.callbacks);
-            match outcome {
-                Ok(()) if group.closes => {
-                    // The folder is free before the caller hears of it.
-                    drop(self);
-                    callbacks.into_iter().for_each(|done| done(Ok(())));
-                    return;
-                }
-                Ok(()) => callbacks.into_iter().for_each(|done| done(Ok(()))),
-                Err(error) => {
-                    tracing::error!(%error, "write-ahead log write failed; stopping the node");
-                    return self.fail(callbacks, &error);
-                }
-            }
-        }
     }
 
     /// Fails the pending requests and all later ones, until the queue closes.

@@ -7,7 +7,6 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    thread::{self, JoinHandle},
 };
 
 use futures_util::{FutureExt, Stream, StreamExt};
@@ -31,11 +30,13 @@ use super::{
 };
 use crate::{
     AppliedCommand, Event, StateMachine, Unreadable,
+    clock::TimeSource,
     error::ProposeError,
     level::{Incompatible, LevelRow, LocalLevel},
     log_time::ClusterClock,
     member::{Member, node_id},
     pending_proposals::{Leadership, PendingProposals},
+    queue_worker::{self, QueueWorker, WorkerHandle},
     skip::{CommandName, catch_panic},
     store::{Store, StoreError, WriteBatch, row_file},
 };
@@ -150,13 +151,15 @@ struct Applier<M: StateMachine> {
     machine: M,
     around: ApplierParts<M::Outcome>,
     position: Arc<Position>,
+    queue: mpsc::Receiver<ApplierTask>,
 }
 
 /// Starts the applying thread.
 pub(crate) fn start<M: StateMachine>(
+    time: TimeSource,
     machine: M,
     around: ApplierParts<M::Outcome>,
-) -> Result<(MachineHost, JoinHandle<()>), StoreError> {
+) -> Result<(MachineHost, WorkerHandle), StoreError> {
     let header = around.store.read(header)?;
     let position = Arc::new(Position { header: Mutex::new(header) });
     let (work, queue) = mpsc::channel(4);
@@ -166,29 +169,35 @@ pub(crate) fn start<M: StateMachine>(
         store: around.store.clone(),
         snapshots: around.snapshots.clone(),
     };
-    let mut applier = Applier { machine, around, position };
+    let mut applier = Applier { machine, around, position, queue };
     applier.restore()?;
-    let thread = thread::Builder::new().name("apply".into()).spawn(move || applier.run(queue))?;
-    Ok((host, thread))
+    Ok((host, queue_worker::spawn("apply", time, applier)?))
+}
+
+impl<M: StateMachine> QueueWorker for Applier<M> {
+    type Task = ApplierTask;
+
+    fn queue(&mut self) -> &mut mpsc::Receiver<ApplierTask> {
+        &mut self.queue
+    }
+
+    fn work(mut self, task: ApplierTask) -> Option<Self> {
+        // openraft waits for each answer unless it is shutting down.
+        let _gone = match task {
+            ApplierTask::Apply { entries, done } => {
+                done.send(self.apply(entries).map_err(io::Error::other))
+            }
+            ApplierTask::Install { file, done } => {
+                done.send(self.install(&file).map_err(io::Error::other))
+            }
+        };
+        Some(self)
+    }
 }
 
 impl<M: StateMachine> Applier<M> {
-    fn run(mut self, mut queue: mpsc::Receiver<ApplierTask>) {
-        while let Some(work) = queue.blocking_recv() {
-            // openraft waits for each answer unless it is shutting down.
-            let _gone = match work {
-                ApplierTask::Apply { entries, done } => {
-                    done.send(self.apply(entries).map_err(io::Error::other))
-                }
-                ApplierTask::Install { file, done } => {
-                    done.send(self.install(&file).map_err(io::Error::other))
-                }
-            };
-        }
-    }
-
     fn restore(&mut self) -> Result<(), StoreError> {
-        let Self { machine, around, position } = self;
+        let Self { machine, around, position, .. } = self;
         let level = around.store.read(LevelRow::read)?.level;
         around.level.enter(level)?;
         let restored = around.store.read(|view| catch_panic(|| machine.restore(view)))?;
@@ -210,7 +219,7 @@ impl<M: StateMachine> Applier<M> {
     }
 
     fn apply(&mut self, entries: Vec<RaftEntry>) -> Result<(), StoreError> {
-        let Self { machine, around, position } = self;
+        let Self { machine, around, position, .. } = self;
         if let Some(error) = around.level.incompatible() {
             return Err(io::Error::other(error).into());
         }

@@ -78,9 +78,9 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
             applied: watch::channel(None).0,
             live: Arc::default(),
             level: Arc::clone(&level),
-            clock: Arc::new(ClusterClock::new()),
+            clock: Arc::new(ClusterClock::new(crate::TimeSource::Machine)),
         };
-        let (host, _) = machine::start(Nothing, surroundings).unwrap();
+        let (host, _) = machine::start(crate::TimeSource::Machine, Nothing, surroundings).unwrap();
         Ok((dir, LogStore::new(log, level), host))
     }
 }

@@ -1,0 +1,27 @@
+//! Whole nodes in the test's process, on a paused clock.
+//!
+//! [`simulate`] gives a test a [`World`] in which to start nodes. Time passes only while every task
+//! waits, and then at once to the next timer. So a request takes next to no time, and [`pass`] takes only
+//! as long as the timers on the way have work to do. [`skip`] is for days.
+//!
+//! Codemap: `world` the runtime, its log and its metrics; `node` one node; `client` HTTP requests;
+//! `chat` the chat socket; `signalling` a room's socket and the server API; `stand_in` the servers
+//! that a node calls; `time` waiting.
+
+mod chat;
+mod client;
+mod node;
+mod signalling;
+mod stand_in;
+mod time;
+mod world;
+
+pub(crate) use self::{
+    chat::{ChatSocket, new_cmid, private_conversation, text},
+    client::{Client, Request, Response},
+    node::{API_KEY, API_SECRET, Node, sign},
+    signalling::{SignalSocket, claims_of, host_token, join_claims, join_token},
+    stand_in::{Answer, Call, StandIn},
+    time::{DAY, HOUR, MINUTE, SECOND, now_ms, pass, skip, until, within},
+    world::{World, simulate},
+};

@@ -1,0 +1,9 @@
+//! The rules of whole nodes and clusters, tested in one process on a paused clock.
+//!
+//! [`harness`] says how. Tests that need a browser, a public SDK, FFmpeg or a killed process are in
+//! the repository's folder `tests`.
+
+#![cfg(test)]
+
+mod harness;
+mod simulation;
