@@ -1,11 +1,11 @@
-// Invite links, the lock, the waiting room and breakout rooms, as the server enforces them.
+// Invite links, the lock and the waiting room, as the server enforces them.
 
 import { strict as assert } from "node:assert";
 
-import { RoomServiceClient, TrackSource } from "livekit-server-sdk";
+import { RoomServiceClient } from "livekit-server-sdk";
 
-import { ok, rest } from "../harness/chat.mjs";
-import { Cluster, stoa } from "../harness/cluster.mjs";
+import { rest } from "../harness/chat.mjs";
+import { stoa } from "../harness/cluster.mjs";
 import { inviteLink, linkBearer, manage } from "../harness/door.mjs";
 import { KEY, SECRET } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
@@ -25,11 +25,11 @@ const claimsOf = (token) => JSON.parse(Buffer.from(token.split(".")[1], "base64u
 const service = (node) => new RoomServiceClient(node.http, KEY, SECRET);
 const namesIn = async (node, room) => (await service(node).listParticipants(room)).map(({ name }) => name).sort();
 
-/** A signalling client that is in its room; `self` is how it joined. */
+/** A signalling client that is in its room. */
 async function enter(node, token, later) {
   const signal = await Signal.open(node, token);
   assert.equal(signal.status, undefined, signal.body);
-  later(signal).self = (await signal.told("join")).value.participant;
+  await later(signal).told("join");
   return signal;
 }
 
@@ -52,7 +52,7 @@ async function offer(node, protocol, room, token) {
   return answer.ok ? answer.status : (await answer.json()).name;
 }
 
-scenario("one link gives each guest an own identity, until it is revoked or expires", shared, async ({ room, later }) => {
+scenario("one link gives each guest an own identity, until it is revoked", shared, async ({ room, later }) => {
   const { node } = shared;
   const printed = async (flag) => ({ token: new URL(await stoa("invite", room, flag)).hash.replace("#token=", "") });
   const [guests, hosts] = [await printed("--guests"), await printed("--hosts")];
@@ -83,9 +83,6 @@ scenario("one link gives each guest an own identity, until it is revoked or expi
   await manage(node, room, "DELETE", "invite-links/guest");
   assert.equal((await knock(next.token)).status, 401);
   assert.equal((await namesIn(node, room)).length, 3);
-
-  const brief = await inviteLink(node, room, "host", 1);
-  await until("the link to expire", async () => /expired/.test((await knock(brief.token)).body.detail));
 });
 
 scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, async ({ room, later }) => {
@@ -117,108 +114,4 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
   const about = (identity) => events().filter(({ visitor }) => visitor?.identity === identity).map(({ event }) => event);
   await until("the webhook of the lock", () => events().some((event) => event.door?.locked));
   assert.deepEqual([about("pupil-1"), about("viewer")], [["visitor_waiting", "visitor_admitted"], ["visitor_waiting", "visitor_denied"]]);
-});
-
-scenario("a mute and a removal outlast a new token from the same link", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const link = await inviteLink(node, room, "guest");
-  const [first, second] = [linkBearer(room, link, "pupil-1"), linkBearer(room, link, "pupil-2")];
-  const { identity, token } = await first(node);
-  const decide = (change) => manage(node, room, "PATCH", `visitors/${identity}`, change);
-  const maySpeak = async () => {
-    const sources = (await service(node).getParticipant(room, identity)).permission.canPublishSources;
-    return sources.length === 0 || sources.includes(TrackSource.MICROPHONE);
-  };
-
-  await enter(node, token, later);
-  await decide({ muted: true });
-  assert.equal(await maySpeak(), false);
-  const again = await enter(node, (await first(node)).token, later);
-  assert.equal(await maySpeak(), false);
-  await decide({ muted: false });
-  assert.equal(await maySpeak(), true);
-
-  await decide({ admitted: false });
-  await again.told("leave");
-  assert.deepEqual(await first(node), { state: "removed", identity });
-  assert.equal(await refusal(node, token), "TokenExpired");
-  await decide({ admitted: true });
-  await enter(node, (await first(node)).token, later);
-
-  // The server API only revokes tokens, and the link must not undo that.
-  const other = await second(node);
-  await enter(node, other.token, later);
-  await service(node).removeParticipant(room, other.identity);
-  assert.equal((await second(node)).state, "removed");
-});
-
-scenario("only hosts move people between breakout rooms, and they stay hosts there", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const hostToken = await joinToken(room, "teacher", { roomAdmin: true });
-  const pupilToken = await joinToken(room, "pupil-1");
-  const teacher = await enter(node, hostToken, later);
-  await enter(node, pupilToken, later);
-  const move = (token, identity, destination) => rest(node, "PUT", `/rooms/${room}/breakouts/participants/${identity}`, { token, body: { room: destination } });
-
-  const { rooms } = await manage(node, room, "PUT", "breakouts", { titles: ["Red", "Blue"] });
-  const [red, blue] = rooms.map((breakout) => breakout.room);
-  assert.equal((await move(hostToken, "pupil-1", "elsewhere")).body.name, "RoomNotFound");
-  assert.equal((await move(hostToken, "pupil-1", red)).status, 200);
-
-  // After a reload the pupil is in the main room, and may go back to Red but not to Blue.
-  await enter(node, pupilToken, later);
-  const seen = await ok(node, "GET", `/rooms/${room}/breakouts`, { token: pupilToken });
-  assert.deepEqual([seen.assigned, seen.main.participants], [red, undefined]);
-  for (const [identity, destination, status] of [["pupil-1", blue, 403], ["teacher", red, 403], ["pupil-1", red, 200]]) {
-    assert.equal((await move(pupilToken, identity, destination)).status, status);
-  }
-
-  await move(hostToken, "teacher", blue);
-  const { token } = (await teacher.told("roomMoved")).value;
-  assert.deepEqual([await namesIn(node, room), await namesIn(node, red), await namesIn(node, blue)], [[], ["pupil-1"], ["teacher"]]);
-  await ok(node, "DELETE", `/rooms/${blue}/breakouts`, { token });
-  assert.deepEqual(await namesIn(node, room), ["pupil-1", "teacher"]);
-  assert.equal((await manage(node, room, "GET", "breakouts")).rooms, undefined);
-});
-
-scenario("a host who is removed in a breakout room cannot come back with another token of the meeting", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const { identity, token } = await linkBearer(room, await inviteLink(node, room, "host"), "assistant")(node);
-  const assistant = await enter(node, token, later);
-  const { rooms: [red, blue] } = await manage(node, room, "PUT", "breakouts", { titles: ["Red", "Blue"] });
-  for (const destination of [red, blue]) await manage(node, room, "PUT", `breakouts/participants/${identity}`, { room: destination.room });
-  const redToken = (await assistant.told("roomMoved", (moved) => moved.room.name === red.room)).value.token;
-
-  // A second tab arrives in the main room.
-  await enter(node, token, later);
-  await manage(node, room, "PATCH", `visitors/${identity}`, { admitted: false });
-  assert.deepEqual([await namesIn(node, room), await namesIn(node, blue.room)], [[], []]);
-  assert.deepEqual([await refusal(node, token), await refusal(node, redToken)], ["TokenExpired", "TokenExpired"]);
-
-  // Nor can one who was kept out while absent, and whose token is therefore still good.
-  await manage(node, room, "PATCH", "visitors/absent", { admitted: false });
-  const absent = await joinToken(room, "absent", { roomAdmin: true });
-  const own = await rest(node, "PATCH", `/rooms/${room}/visitors/absent`, { token: absent, body: { admitted: true } });
-  assert.deepEqual([own.body.name, await refusal(node, absent)], ["AdmissionDenied", "AdmissionDenied"]);
-});
-
-scenario("an admission holds on every node, and after the death of the one that gave it", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3));
-  const [first, second, third] = cluster.all;
-  await until("the cluster to have doors", () => manage(first, room, "PATCH", "door", { waitingRoom: true }).catch(() => false));
-  const link = await inviteLink(second, room, "guest");
-  const [admitted, waiting] = [linkBearer(room, link, "pupil-1"), linkBearer(room, link, "pupil-2")];
-
-  const { state, identity, token } = await admitted(third);
-  assert.deepEqual([state, token, (await waiting(first)).state], ["waiting", undefined, "waiting"]);
-  await manage(first, room, "PATCH", `visitors/${identity}`, { admitted: true });
-  const ticket = (await admitted(second)).token;
-  await enter(first, ticket, later);
-
-  await first.end("SIGKILL");
-  await until("pupil-1 to be out of the room", async () => (await namesIn(second, room).catch(() => [""])).length === 0);
-  await enter(third, ticket, later);
-  assert.equal((await waiting(second)).state, "waiting");
-  await waiting(third, { cancel: true });
-  assert.deepEqual(await manage(second, room, "GET", "door"), { waitingRoom: true });
 });

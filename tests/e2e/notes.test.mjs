@@ -55,8 +55,3 @@ scenario("a pinned note reaches the call and the back end, survives a crash, and
   assert.deepEqual((await ok(node, "GET", notes, { token: member })).notes ?? [], []);
   assert.deepEqual(shared.webhooks.refused, []);
 });
-
-scenario("the routes of notes are in the OpenAPI document", shared, async () => {
-  const { paths } = await ok(shared.node, "GET", "/openapi.json");
-  assert.deepEqual(Object.keys(paths["/v1/rooms/{room}/notes/{id}"]).sort(), ["delete", "put"]);
-});

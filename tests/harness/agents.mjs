@@ -17,12 +17,12 @@ export class Worker {
   /** What it answers to an offer; `undefined` is no answer. */
   answer = () => ({ available: true });
 
-  /** Opens a socket; rejects with the HTTP status if it is refused. */
-  static async connect(node, bearer) {
+  /** Opens a socket. */
+  static async connect(node) {
     const worker = new Worker();
-    const headers = { authorization: `Bearer ${bearer ?? (await token({ agent: true }))}` };
+    const headers = { authorization: `Bearer ${await token({ agent: true })}` };
     worker.socket = new WebSocket(`${node.ws}/agent`, { headers });
-    worker.socket.on("message", (data, isBinary) => worker.#receive(data, isBinary));
+    worker.socket.on("message", (data) => worker.#receive(data));
     worker.socket.on("close", (code, reason) => {
       worker.closed = { code, reason: reason.toString() };
     });
@@ -41,9 +41,9 @@ export class Worker {
     return worker;
   }
 
-  #receive(data, isBinary) {
-    const { message } = isBinary ? ServerMessage.fromBinary(data) : ServerMessage.fromJsonString(data.toString());
-    this.messages.push({ ...message, isBinary, at: performance.now() });
+  #receive(data) {
+    const { message } = ServerMessage.fromBinary(data);
+    this.messages.push({ ...message, at: performance.now() });
     const answer = message.case === "availability" ? this.answer(message.value.job) : undefined;
     if (answer) this.say("availability", { jobId: message.value.job.id, ...answer });
   }
@@ -73,15 +73,11 @@ export class Worker {
   }
 }
 
-/** Joins with a token. The result gains `me`, and `leave()`, which says good-bye. */
+/** Joins with a token. The result gains `me`. */
 export async function enter(node, bearer) {
   const signal = await Signal.open(node, bearer);
   assert.ok(signal instanceof Signal, `the join was refused: ${signal.body}`);
   signal.me = (await signal.told("join")).value.participant;
-  signal.leave = async (reason) => {
-    signal.say({ case: "leave", value: { reason } });
-    await until("the session to end", () => signal.closed !== undefined);
-  };
   return signal;
 }
 

@@ -5,5 +5,11 @@
 
 #![cfg(test)]
 
+mod files;
 mod harness;
+mod library;
+mod operators;
+mod rights;
+mod rooms;
 mod simulation;
+mod streams;

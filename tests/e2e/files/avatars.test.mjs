@@ -1,8 +1,8 @@
-// Uploads outside the file messages: as avatars, and in custom and merged messages.
+// Uploads as avatars.
 
 import { strict as assert } from "node:assert";
 
-import { backendToken, newCmid, ok, privately } from "../../harness/chat.mjs";
+import { backendToken, ok } from "../../harness/chat.mjs";
 import { describe, download, upload } from "../../harness/files.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { people } from "./kit/guarantees.mjs";
@@ -38,39 +38,4 @@ scenario("others get a fresh link to an uploaded avatar, which is kept until it 
 
   assert.equal(await shownAfter("https://example.org/ada.jpg"), "https://example.org/ada.jpg");
   assert.equal(await holders(second), 0);
-});
-
-scenario("created and imported groups and accounts hold their avatars", shared, async () => {
-  const { node } = shared;
-  const [ada] = await people(node, "ada");
-  const token = backendToken();
-  const logo = await upload(node, token, "logo");
-  const avatar = `stoa:${logo.id}`;
-
-  const created = await ok(node, "POST", "/groups", { token: ada.token, body: { id: "created", avatar } });
-  await ok(node, "POST", "/groups/import", { token, body: { groups: [{ id: "imported", owner: ada.name, avatar }] } });
-  await ok(node, "POST", "/accounts/import", { token, body: { accounts: [{ user: "moved", profile: { avatar } }] } });
-  const { groups } = await ok(node, "GET", "/groups", { token });
-  assert.deepEqual(await Promise.all([created, ...groups].map((group) => textAt(group.avatar))), ["logo", "logo", "logo"]);
-  assert.equal(await holders(logo), 3);
-
-  for (const path of ["/groups/created", "/groups/imported", "/accounts/moved"]) await ok(node, "DELETE", path, { token });
-  assert.equal(await holders(logo), 0);
-});
-
-scenario("custom and merged messages hold the files that they name, and arrive as they were sent", shared, async () => {
-  const { node } = shared;
-  const [ada, bob] = await people(node, "ada", "bob");
-  const file = await upload(node, ada.token, "scan");
-  const path = `/conversations/${privately(ada.name, bob.name)}/messages`;
-  const contents = [
-    { custom: { kind: "invoice", data: Buffer.from(JSON.stringify({ scan: file.id })).toString("base64") } },
-    { merged: { title: "Earlier", items: [{ sender: "Ada", text: `[file] stoa:${file.id}` }] } },
-  ];
-
-  for (const content of contents) await ok(node, "POST", path, { token: ada.token, body: { cmid: newCmid(), content } });
-  const { messages } = await ok(node, "GET", path, { token: bob.token });
-  assert.deepEqual(new Set(messages.map((message) => message.content)), new Set(contents));
-  assert.equal(await holders(file), 2);
-  assert.equal(await textAt((await describe(node, bob.token, file.id)).url), "scan");
 });

@@ -1,4 +1,4 @@
-// Assets as a back end manages them: search, editing, files, expiry, events and separate libraries.
+// Assets as a back end manages them: search, files, expiry and events.
 
 import { strict as assert } from "node:assert";
 import { readFile } from "node:fs/promises";
@@ -8,23 +8,22 @@ import { test } from "node:test";
 import webvtt from "webvtt-parser";
 
 import { assetOf, fill, importer, UNTHROTTLED } from "../../harness/catalog.mjs";
-import { EAGER, ffmpeg, film, LibraryClient, libraryToken, run, scratch, THOROUGH } from "../../harness/library.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { EAGER, ffmpeg, film, LibraryClient, run, scratch, THOROUGH } from "../../harness/library.mjs";
+import { KEY, StoaNode } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 
 const ASSETS = THOROUGH ? 100_000 : 120;
-const OTHER = { key: "customer", secret: "another secret, long enough for any check" };
 
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
-    const config = `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n[library]\nseparate_keys = ["${OTHER.key}"]\n`;
-    return { config, env: { ...EAGER, STOA_KEYS: `${KEY}: ${SECRET}\n${OTHER.key}: ${OTHER.secret}` } };
+    const config = `[webhook]\nurls = ["${shared.webhooks.url}"]\napi_key = "${KEY}"\n`;
+    return { config, env: EAGER };
   },
 });
-const client = (...token) => new LibraryClient(shared.node, libraryToken(...token));
+const client = () => new LibraryClient(shared.node);
 const talk = () => (shared.talk ??= film("talk.mp4", { seconds: 2, size: "160x90" }));
 const refusal = ({ status, body }) => [status, body.code];
 
@@ -66,33 +65,6 @@ test("curl finds assets among many by word, tag, category and day, also after ki
     after = page.next;
   }
   assert.deepEqual(names, all.map(({ name }) => name).filter((name) => name.startsWith("harbour")).sort());
-});
-
-scenario("an asset is edited under If-Match, and wrong input is refused by name", shared, async () => {
-  const library = client();
-  const category = await library.ask("POST", "/v1/categories", { name: "Talks" });
-  const { id } = await library.ask("POST", "/v1/assets", { name: "draft", category: category.id, expiresAt: "2999-01-01" });
-  const path = `/v1/assets/${id}`;
-  const tag = (await library.send("GET", path)).headers.get("etag");
-  const edited = await library.ask("PATCH", path, { Name: " final ", tags: ["a, B", "b"], expires_at: null }, { "if-match": tag });
-  assert.deepEqual([edited.name, edited.tags, edited.expiresAt, edited.category], ["final", ["a", "B"], undefined, category.id]);
-  for (const method of ["PATCH", "DELETE"]) assert.deepEqual(refusal(await library.send(method, path, {}, { "if-match": tag })), [412, 8003]);
-  for (const [body, named] of [[{ nmae: "x" }, "nmae"], [{ expiresAt: 3600 }, "expiresAt"], [{ name: "x".repeat(256) }, "name"], [{ category: "CA_none" }, "CA_none"]]) {
-    const { status, body: problem } = await library.send("PATCH", path, body);
-    assert.ok(status >= 400 && status < 500 && problem.detail.includes(named), JSON.stringify(problem));
-  }
-  assert.match((await library.send("GET", "/v1/assets?minDuration=long")).body.detail, /minDuration/);
-  assert.match((await client("read").send("PATCH", path, { name: "x" })).body.detail, /library: write/);
-  assert.match((await client("write").send("POST", "/v1/categories", { name: "x" })).body.detail, /library: admin/);
-  assert.equal((await library.ask("GET", path)).name, "final");
-
-  assert.equal((await library.send("DELETE", `/v1/categories/${category.id}`)).body.code, 8006);
-  const child = await library.ask("POST", "/v1/categories", { name: "2027", parent: category.id });
-  assert.deepEqual(child.path, ["Talks", "2027"]);
-  assert.equal((await library.send("PATCH", `/v1/categories/${category.id}`, { parent: child.id })).status, 400);
-  assert.deepEqual((await library.ask("PATCH", `/v1/categories/${child.id}`, { parent: null })).path, ["2027"]);
-  await library.ask("DELETE", path);
-  await library.ask("DELETE", `/v1/categories/${category.id}`);
 });
 
 scenario("a cover and subtitles are uploaded, replaced and deleted", shared, async () => {
@@ -145,18 +117,4 @@ scenario("an expired asset is 404, no cache may keep it beyond an hour, and back
     assert.deepEqual(events.find(({ event }) => event === "asset_ready").asset, asset);
   }
   assert.equal(asset.context, "order 7");
-});
-
-scenario("an API key with a library of its own shares no asset, category, event or usage", shared, async () => {
-  const [common, own] = [client(), client("admin", OTHER)];
-  await common.ask("POST", "/v1/categories", { id: "news", name: "News" });
-  const theirs = await common.ask("POST", "/v1/assets", { name: "theirs" });
-  const { id } = await own.ask("POST", "/v1/assets", { name: "mine" });
-  for (const [library, other] of [[own, theirs.id], [common, id]]) {
-    for (const method of ["GET", "PATCH", "DELETE"]) assert.deepEqual(refusal(await library.send(method, `/v1/assets/${other}`)), [404, 8001]);
-  }
-  assert.equal((await own.send("PATCH", `/v1/assets/${id}`, { category: "news" })).body.code, 8004);
-  assert.deepEqual((await own.ask("GET", "/v1/assets")).assets.map(({ name }) => name), ["mine"]);
-  assert.deepEqual((await own.ask("GET", "/v1/events")).events.map(({ asset }) => asset.id), [id]);
-  assert.deepEqual((await own.ask("GET", "/v1/library/usage")).keys, [{ key: OTHER.key, assets: 1, bytes: 0, duration: 0 }]);
 });

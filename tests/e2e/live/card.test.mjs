@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 
-import { Chatter, enroll, ok, rest, text, words } from "../../harness/chat.mjs";
+import { Chatter, ok, rest, text, words } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { WebPushService } from "../../harness/push/web.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -74,54 +74,6 @@ scenario("a card is written by the stream's hosts, and read by those who may pla
 
   await ok(node, "DELETE", path, { token: backEnd });
   assert.equal((await readCard(node, stream)).title, undefined);
-});
-
-scenario("a pushed stream has a chat while its card says so, only for its viewers, and its hosts moderate it", shared, async ({ room: stream, later }) => {
-  const { node } = shared;
-  const room = roomOf(stream);
-  assert.equal((await askPass(node, stream, "early")).status, 404);
-  await putCard(node, stream, { chat: true });
-  assert.equal((await rest(node, "POST", `/streams/${stream}/pass`, { body: { name: "unsigned" } })).status, 403);
-
-  await enroll(node, ["outsider"]);
-  const outsider = later(await Chatter.connect(node, "outsider"));
-  await assert.rejects(outsider.ask({ liveJoin: { room } }), /GrantMissing/);
-
-  const polite = await viewer(node, stream, "polite", later);
-  const rude = await viewer(node, stream, "rude", later);
-  await Promise.all([polite.join(), rude.join()]);
-  await polite.say("hello");
-  await rude.say("insult");
-  const { at } = await polite.hears("insult");
-  await rude.say("advert");
-  await polite.hears("advert");
-
-  const host = await hostToken(stream);
-  const target = { who: rude.pass.identity, guest: true };
-  const moderate = async (bearer, method, what, body) => (await rest(node, method, `/rooms/${room}/live/${what}`, { token: bearer, body: { ...target, ...body } })).status;
-  for (const other of [polite.pass.token, await hostToken("other")]) {
-    assert.ok([401, 403].includes(await moderate(other, "POST", "deletions", {})));
-    assert.ok([401, 403].includes(await moderate(other, "PUT", "restraints", { forMs: 60_000 })));
-  }
-
-  // A viewer's message that looks like a deletion deletes nothing.
-  const forged = Buffer.from(JSON.stringify({ who: polite.pass.identity, guest: true, at: 0 })).toString("base64");
-  await rude.chatter.ask({ liveSend: { room, content: { custom: { kind: "stoa.deleted", data: forged } } } });
-  const late = await viewer(node, stream, "late", later);
-  const lateReads = (expected) => until(`a latecomer to read ${expected}`, async () => `${(await late.join()).map(words)}` === expected);
-  assert.equal(await moderate(host, "POST", "deletions", { at }), 200);
-  await lateReads("hello,advert");
-  assert.equal(await moderate(host, "POST", "deletions", {}), 200);
-  await lateReads("hello");
-
-  assert.equal(await moderate(host, "PUT", "restraints", { forMs: 60_000 }), 200);
-  await assert.rejects(rude.say("again"), /Muted/);
-  assert.equal(await moderate(host, "PUT", "restraints", { out: true, forMs: 60_000 }), 200);
-  await assert.rejects(rude.join(), /Banned/);
-
-  await putCard(node, stream, { chat: false });
-  await until("the chat to end", () => polite.chatter.pushes.some(({ liveEnded }) => liveEnded));
-  await assert.rejects(polite.join(), /NotFound/);
 });
 
 scenario("a browser that asked is told once when the stream begins, and one that withdrew is not", shared, async ({ room: stream, later }) => {

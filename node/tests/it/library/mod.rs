@@ -1,0 +1,3 @@
+//! The media library, as far as it needs no media.
+
+mod catalog;

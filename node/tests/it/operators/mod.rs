@@ -1,0 +1,44 @@
+//! Operators: their sessions, their roles and the trail.
+
+mod refusals;
+mod roles;
+mod sessions;
+mod trail;
+
+use serde_json::{Value, json};
+
+use crate::harness::{Client, Node, Request};
+
+/// Somebody with a token as `stoa token` makes it for the console.
+fn installer(node: &Node) -> Client {
+    let video =
+        json!({ "roomCreate": true, "roomList": true, "roomAdmin": true, "roomRecord": true });
+    let claims = json!({ "sub": "installer", "nodeAdmin": true, "imAdmin": true, "video": video });
+    node.anonymous().with_claims(claims)
+}
+
+fn password_of(name: &str) -> String {
+    format!("password of {name}")
+}
+
+async fn add_operator(node: &Node, name: &str, role: &str) {
+    let operator = json!({ "name": name, "role": role, "password": password_of(name) });
+    let added = installer(node).post("/v1/operators", operator).await;
+    assert_eq!(added.status, 201, "{}", added.text());
+}
+
+fn try_password(node: &Node, name: &str, password: &str) -> Request {
+    node.anonymous().post("/v1/console/session", json!({ "name": name, "password": password }))
+}
+
+/// An operator with a new session.
+async fn sign_in(node: &Node, name: &str) -> Client {
+    let session = try_password(node, name, &password_of(name)).ok().await;
+    node.anonymous().with_token(session["token"].as_str().unwrap())
+}
+
+/// The entries of the trail that a query finds, the newest first.
+async fn read_trail(node: &Node, query: &str) -> Vec<Value> {
+    let page = installer(node).get(&format!("/v1/trail?{query}")).ok().await;
+    page["entries"].as_array().cloned().unwrap_or_default()
+}

@@ -1,0 +1,105 @@
+//! Each role against every route that the node has.
+
+use serde_json::{Value, json};
+
+use super::{add_operator, sign_in};
+use crate::harness::{Client, Node, World, simulate};
+
+/// The product's lists of what each role may do.
+const ACCESS: &str = include_str!("../../../../operators/src/access.rs");
+const SIGN_OUT: &str = "DELETE /v1/console/session";
+/// A method of the server API with an escaped letter, which must not get past the roles.
+const ESCAPED_CALL: &str = "RoomService/%44eleteRoom";
+const CALLS: [&str; 11] = [
+    "RoomService/CreateRoom",
+    "RoomService/ListRooms",
+    "RoomService/DeleteRoom",
+    ESCAPED_CALL,
+    "RoomService/ListParticipants",
+    "RoomService/GetParticipant",
+    "RoomService/RemoveParticipant",
+    "RoomService/MutePublishedTrack",
+    "RoomService/SendData",
+    "Ingress/ListIngress",
+    "Egress/ListEgress",
+];
+
+/// The actions in one list of [`ACCESS`].
+fn listed(list: &str) -> Vec<&'static str> {
+    let (_, rest) = ACCESS.split_once(&format!("const {list}:")).unwrap();
+    let (items, _) = rest.split_once("];").unwrap();
+    items.split('"').skip(1).step_by(2).collect()
+}
+
+/// Starts a node, and returns it with all actions of its API, which it logs as it starts.
+async fn node_and_actions(world: &World) -> (Node, Vec<String>) {
+    world.log_also("gateway::route_log=trace");
+    let node = world.node(json!({})).await;
+
+    let mut actions = CALLS.map(str::to_owned).to_vec();
+    for line in world.log().lines().filter(|line| line.contains("gateway::route_log")) {
+        let quoted: Vec<&str> = line.split('"').skip(1).step_by(2).collect();
+        let [path, methods] = quoted[..] else { continue };
+        if path.starts_with("/v1/") || path.starts_with("/metrics") {
+            let methods = if methods.is_empty() { "get post" } else { methods };
+            let action = |method: &str| format!("{} {path}", method.to_uppercase());
+            actions.extend(methods.split(' ').map(action));
+        }
+    }
+    assert!(actions.iter().any(|action| action == "GET /v1/backup"), "{actions:?}");
+    (node, actions)
+}
+
+/// Whether an action, with 1 for each parameter of its path, is refused for the lack of a role.
+async fn lacks_role(operator: &Client, action: &str) -> bool {
+    let call = format!("/twirp/livekit.{action}");
+    let (method, route) = action.split_once(' ').unwrap_or(("POST", &call));
+    let filled = route.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
+    let path = filled.collect::<Vec<_>>().join("/");
+
+    let request = operator.request(method, &path, Value::Null);
+    let response = request.header("content-type", "application/json").await;
+    response.status == 403 && (method == "HEAD" || response.json["code"] == 1021)
+}
+
+async fn assert_may_only(world: &World, role: &str, allowed: &[&str]) {
+    let (node, actions) = node_and_actions(world).await;
+    for action in allowed {
+        assert!(actions.iter().any(|known| known == action), "{action} does not exist");
+    }
+    add_operator(&node, "somebody", role).await;
+    let operator = sign_in(&node, "somebody").await;
+
+    let mut wrong = Vec::new();
+    for action in actions.iter().filter(|action| *action != SIGN_OUT) {
+        let meant = if action == ESCAPED_CALL { "RoomService/DeleteRoom" } else { action };
+        if lacks_role(&operator, action).await == allowed.contains(&meant) {
+            wrong.push(action);
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+
+    // Outside the API a session is no token at all.
+    assert_eq!(operator.get("/rtc/validate").await.status, 401);
+}
+
+#[test]
+fn a_viewer_changes_only_its_session_and_is_refused_on_every_route_that_is_not_listed() {
+    simulate(async |world| {
+        let looks = |action: &&str| {
+            action.starts_with("GET ") || action.contains("/List") || action.contains("/Get")
+        };
+        let changes: Vec<&str> = listed("VIEWER").into_iter().filter(|it| !looks(it)).collect();
+        assert_eq!(changes, [SIGN_OUT, "PUT /v1/console/password"]);
+
+        assert_may_only(world, "viewer", &listed("VIEWER")).await;
+    });
+}
+
+#[test]
+fn a_moderator_is_refused_on_every_route_that_is_not_listed() {
+    simulate(async |world| {
+        let allowed = [listed("VIEWER"), listed("MODERATOR")].concat();
+        assert_may_only(world, "moderator", &allowed).await;
+    });
+}

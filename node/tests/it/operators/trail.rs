@@ -1,0 +1,158 @@
+//! The trail: what it tells, what it keeps out, and what it costs.
+
+use futures_util::future::join_all;
+use serde_json::{Value, json};
+
+use super::{add_operator, installer, read_trail, sign_in, try_password};
+use crate::harness::{API_KEY, Client, MINUTE, Node, SECOND, now_ms, pass, simulate, text};
+
+/// Makes the accounts that [`night_shift`] needs, and returns a time after that.
+async fn prepare(node: &Node) -> u64 {
+    node.enroll(["pupil-1", "pupil-2"]).await;
+    add_operator(node, "night", "moderator").await;
+    pass(SECOND).await;
+    now_ms()
+}
+
+/// A moderator, a back end, a host and the installer act, look and send a message.
+async fn night_shift(node: &Node) {
+    let night = sign_in(node, "night").await;
+    let with_grants = |sub: &str, video: Value| {
+        node.anonymous().with_claims(json!({ "sub": sub, "video": video }))
+    };
+    let app = with_grants("app", json!({ "roomCreate": true }));
+    let teacher =
+        with_grants("teacher", json!({ "room": "hall", "roomJoin": true, "roomAdmin": true }));
+    // The escaped dot must get past neither roles nor trail.
+    let call = |caller: &Client, method: &str, fields: Value| {
+        caller.post(&format!("/twirp/livekit%2ERoomService/{method}"), fields)
+    };
+
+    call(&app, "CreateRoom", json!({ "name": "hall", "metadata": "private words" })).ok().await;
+    let mute = json!({ "room": "hall", "identity": "pupil-1", "track_sid": "TR_1", "muted": true });
+    call(&teacher, "MutePublishedTrack", mute).await;
+    call(&night, "ListRooms", json!({})).ok().await;
+    let message = json!({ "user": "pupil-2", "content": text("private words") });
+    node.backend().post("/v1/messages?as=pupil-1", message).ok().await;
+    night.patch("/v1/accounts/pupil-1/state?key=private", json!({ "disabled": true })).ok().await;
+    call(&night, "DeleteRoom", json!({ "room": "hall" })).ok().await;
+    night.delete("/v1/nodes/3").await;
+    installer(node).get("/v1/backup").ok().await;
+}
+
+/// Entries as lines, the oldest first.
+fn lines(entries: &[Value]) -> Vec<String> {
+    let fields = ["actor", "kind", "action", "target", "outcome"];
+    let line = |entry: &Value| fields.map(|name| entry[name].as_str().unwrap_or("")).join(" | ");
+    entries.iter().rev().map(line).collect()
+}
+
+#[test]
+fn another_node_tells_who_did_what_after_five_seconds_without_looks_or_traffic() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(json!({})).await;
+        let since = format!("since={}", prepare(&first).await);
+        night_shift(&second).await;
+
+        pass(4 * SECOND).await;
+        assert_eq!(lines(&read_trail(&third, &since).await), [""; 0]);
+        pass(2 * SECOND).await;
+        let entries = read_trail(&third, &since).await;
+        let expected = [
+            "night | operator | POST /v1/console/session |  | done",
+            "app | backend | RoomService/CreateRoom | room=hall | done",
+            "teacher | host | RoomService/MutePublishedTrack | room=hall identity=pupil-1 track=TR_1 | failed",
+            "night | operator | PATCH /v1/accounts/{user}/state | user=pupil-1 disabled=true | done",
+            "night | operator | RoomService/DeleteRoom | room=hall | done",
+            "night | operator | DELETE /v1/nodes/{node} | node=3 | denied",
+            "installer | token | GET /v1/backup |  | done",
+        ];
+        assert_eq!(lines(&entries), expected);
+
+        assert!(entries.iter().all(|entry| entry["node"] == 2));
+        assert_eq!(entries[0]["key"], API_KEY);
+        let denied = ["role", "address", "status"].map(|name| &entries[1][name]);
+        assert_eq!(json!(denied), json!(["moderator", "192.0.2.1", 403]));
+    });
+}
+
+#[test]
+fn neither_the_trail_nor_the_log_has_bodies_or_secrets() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        prepare(&node).await;
+        try_password(&node, "a-password-in-the-wrong-field", "night").refused().await;
+        night_shift(&node).await;
+
+        let everything = json!(read_trail(&node, "limit=1000").await).to_string() + &world.log();
+        assert!(everything.contains("action of an operator"));
+        for secret in ["private words", "key=private", "password of", "wrong-field", "stoa_op_"] {
+            assert!(!everything.contains(secret), "{secret}");
+        }
+    });
+}
+
+#[test]
+fn the_trail_is_filtered_and_paged_and_a_bad_query_names_its_field() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let since = prepare(&node).await;
+        night_shift(&node).await;
+        let entries = read_trail(&node, &format!("since={since}")).await;
+        let newest_at: u64 = entries[0]["at"].as_str().unwrap().parse().unwrap();
+
+        assert_eq!(read_trail(&node, "actor=night&outcome=denied").await, entries[1..=1]);
+        let by_text = format!("text=USER%3Dpupil-1&until={}", newest_at + 1);
+        assert_eq!(read_trail(&node, &by_text).await, entries[3..=3]);
+        let page = installer(&node).get("/v1/trail?actor=night&limit=3").ok().await;
+        let rest = format!("actor=night&before={}", page["next"].as_str().unwrap());
+        assert_eq!(read_trail(&node, &rest).await, entries[6..]);
+
+        for query in ["kind=robot", "since=today", "limit=0", "before=1", "outcme=done"] {
+            let refusal = installer(&node).get(&format!("/v1/trail?{query}")).await;
+            let (field, _) = query.split_once('=').unwrap();
+            let detail = refusal.json["detail"].as_str().unwrap();
+            assert!(detail.contains(&format!("{field}: ")), "{detail}");
+        }
+    });
+}
+
+#[test]
+fn the_host_of_a_stream_is_in_the_trail_as_a_host() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let video = json!({ "room": "stoa.stream.show", "roomAdmin": true });
+        let presenter = node.anonymous().with_claims(json!({ "sub": "presenter", "video": video }));
+
+        let deletion = json!({ "who": "troll", "guest": true });
+        presenter.post("/v1/rooms/stoa.stream.show/live/deletions", deletion).ok().await;
+        let expected = "presenter | host | POST /v1/rooms/{room}/live/deletions | room=stoa.stream.show who=troll | done";
+        assert_eq!(lines(&read_trail(&node, "actor=presenter").await), [expected]);
+    });
+}
+
+#[test]
+fn a_hundred_actions_cost_the_log_a_few_entries_and_outlast_their_nodes_stop() {
+    simulate(async |world| {
+        let [first, _, third] = world.cluster(json!({})).await;
+        let backend = third.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+        let applied = async |node: &Node| {
+            let nodes = installer(node).get("/v1/nodes").ok().await;
+            nodes["applied"].as_u64().unwrap()
+        };
+        let before = applied(&third).await;
+
+        let unban = |number| backend.delete(&format!("/v1/streams/never-{number}/ban"));
+        join_all((0..100).map(|number| unban(number).into_future())).await;
+        third.stop().await;
+        assert_eq!(read_trail(&first, "text=stream%3Dnever-&limit=1000").await.len(), 100);
+        let cost = applied(&first).await - before;
+        assert!(cost < 20, "{cost} entries");
+
+        // The others note that the node is gone, and then the log rests.
+        pass(MINUTE / 2).await;
+        let at_rest = applied(&first).await;
+        pass(MINUTE / 2).await;
+        assert_eq!(applied(&first).await, at_rest);
+    });
+}

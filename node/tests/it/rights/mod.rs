@@ -1,0 +1,15 @@
+//! What stays of a right after a removal, a revocation or a block, what an API key may sign, and
+//! the limits of callers.
+
+mod blocks;
+mod keys;
+mod rate_limits;
+mod refused_requests;
+mod revocation;
+
+use crate::harness::Node;
+
+/// The status with which a join would be answered.
+async fn validate(node: &Node, token: &str) -> u16 {
+    node.anonymous().get(&format!("/rtc/validate?access_token={token}")).await.status
+}

@@ -1,0 +1,99 @@
+//! Tokens after a removal from a room, and after the end of all sessions.
+
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use serde_json::{Value, json};
+
+use super::validate;
+use crate::harness::{ChatSocket, Node, SignalSocket, now_ms, sign, simulate, until};
+
+/// A host's token that does not say when it was issued.
+fn undated_host_token(identity: &str) -> String {
+    let video = json!({ "room": "hall", "roomJoin": true, "roomAdmin": true });
+    sign(json!({ "sub": identity, "video": video }))
+}
+
+async fn remove(node: &Node, identity: &str) {
+    let participant = json!({ "room": "hall", "identity": identity });
+    node.room_admin("hall").twirp("RoomService/RemoveParticipant", participant).ok().await;
+}
+
+/// Has a host invite the viewer, and reads the invitation of this number in the live chat.
+async fn invite(node: &Node, host_token: &str, number: usize) -> Value {
+    let host = node.anonymous().with_token(host_token);
+    host.post("/v1/rooms/hall/invitations", json!({ "identity": "viewer" })).ok().await;
+
+    let data = until("the invitation in the live chat", async || {
+        let chat = node.backend().get("/v1/rooms/hall/live").ok().await;
+        STANDARD.decode(chat["messages"][number]["content"]["custom"]["data"].as_str()?).ok()
+    });
+    serde_json::from_slice::<Value>(&data.await).unwrap()["invitation"].take()
+}
+
+#[test]
+fn a_host_who_rejoined_with_a_refreshed_token_loses_that_and_the_undated_original() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let original = undated_host_token("mallory");
+        let first_visit = SignalSocket::join(&node, &original).await;
+        let refreshed = first_visit.told("refreshToken", |_| true).await;
+        let refreshed = refreshed.as_str().unwrap();
+        let _second_visit = SignalSocket::join(&node, refreshed).await;
+
+        remove(&node, "mallory").await;
+        for token in [&original, refreshed] {
+            let refusal = node.anonymous().with_token(token).get("/v1/rooms/hall/ingress").await;
+            assert_eq!(refusal.json["name"], "TokenExpired");
+        }
+    });
+}
+
+#[test]
+fn a_removed_viewer_stays_a_viewer_and_returns_only_by_a_new_invitation() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let host = undated_host_token("ada");
+        let _ada = SignalSocket::join(&node, &host).await;
+        let pass = sign(json!({ "sub": "viewer", "watches": true, "video": { "room": "hall" } }));
+        let viewer = node.anonymous().with_token(&pass);
+        let accept = |invitation: &Value| {
+            viewer.post("/v1/rooms/hall/invitations/accept", json!({ "invitation": invitation }))
+        };
+
+        let first = invite(&node, &host, 0).await;
+        let admission = accept(&first).ok().await;
+        let token = admission["token"].as_str().unwrap();
+        let _in_call = SignalSocket::join(&node, token).await;
+        let second = invite(&node, &host, 1).await;
+
+        remove(&node, "viewer").await;
+        assert_eq!(validate(&node, token).await, 401);
+        for invitation in [&first, &second] {
+            assert_eq!(accept(invitation).await.json["name"], "TokenExpired");
+        }
+
+        let admission = accept(&invite(&node, &host, 2).await).ok().await;
+        assert_eq!(validate(&node, admission["token"].as_str().unwrap()).await, 200);
+    });
+}
+
+#[test]
+fn revoking_all_tokens_ends_those_that_the_back_end_signed_and_their_sockets() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        node.enroll(["rita"]).await;
+        let earlier_s = now_ms() / 1_000 - 9;
+        let ritas = ["iat", "nbf"].map(|date| {
+            node.anonymous().with_claims(json!({ "sub": "rita", "im": true, date: earlier_s }))
+        });
+        let phone = ChatSocket::connect(&ritas[0], "phone").await;
+
+        node.backend().delete("/v1/sessions?as=rita").ok().await;
+        assert_eq!(phone.closed().await, 4401);
+        for rita in &ritas {
+            assert_eq!(rita.get("/v1/conversations").await.json["name"], "SessionEnded");
+        }
+
+        let fresh = json!({ "sub": "rita", "im": true, "iat": now_ms() / 1_000, "nbf": earlier_s });
+        node.anonymous().with_claims(fresh).get("/v1/conversations").ok().await;
+    });
+}

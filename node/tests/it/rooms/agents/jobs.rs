@@ -1,0 +1,112 @@
+//! What becomes of a job when it fails, or its worker, its agent or its person goes.
+
+use serde_json::{Value, json};
+
+use super::{HALL, Talk, Worker, string};
+use crate::{
+    harness::{MINUTE, Node, SECOND, SignalSocket, pass, simulate},
+    rooms::present,
+};
+
+/// Lets a second pass, and finds exactly one job, which has these fields.
+async fn assert_only_job(node: &Node, fields: Value) {
+    pass(SECOND).await;
+    let agents = node.operator().get("/v1/agents").ok().await;
+    assert_eq!(agents["jobCount"], 1, "{agents}");
+    for (name, value) in fields.as_object().unwrap() {
+        assert_eq!(&agents["jobs"][0][name], value, "{name} in {agents}");
+    }
+}
+
+#[test]
+fn a_job_that_fails_starts_again() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+
+        let failure =
+            json!({ "jobId": talk.job["id"], "status": "JS_FAILED", "error": "out of memory" });
+        talk.worker.say(json!({ "updateJob": failure }));
+        talk.worker.nth("assignment", 1).await;
+
+        let offers = talk.worker.all("availability");
+        let resuming: Vec<bool> = offers.iter().map(|offer| offer["resuming"] == true).collect();
+        assert_eq!(resuming, [false, true]);
+        let restarted = json!({ "state": "starting", "restarts": 1, "detail": "out of memory" });
+        assert_only_job(&node, restarted).await;
+        assert_eq!(present(&node, HALL, "identity").await, ["ada"]);
+    });
+}
+
+#[test]
+fn a_job_that_fails_stays_failed_if_its_policy_is_never() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({ "restartPolicy": "JRP_NEVER" })).await;
+
+        // An agent whose code throws leaves before its worker reports it.
+        talk.agent.leave("AGENT_ERROR").await;
+        assert_only_job(&node, json!({ "state": "reconnecting" })).await;
+        talk.worker.say(json!({ "updateJob": { "jobId": talk.job["id"], "status": "JS_FAILED" } }));
+
+        let failed = json!({ "id": talk.job["id"], "state": "failed" });
+        assert_only_job(&node, failed.clone()).await;
+        pass(MINUTE / 2).await;
+        assert_only_job(&node, failed).await;
+    });
+}
+
+#[test]
+fn another_worker_takes_over_three_seconds_after_one_dies_with_its_agent() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+        let spare = Worker::named(&node, "tutor").await;
+
+        drop((talk.worker, talk.agent));
+        pass(2 * SECOND).await;
+        assert_eq!(spare.all("assignment").len(), 0);
+        pass(3 * SECOND).await;
+        let assignment = spare.all("assignment").pop().expect("the spare worker has the job");
+
+        let _agent = SignalSocket::join(&node, string(&assignment["token"])).await;
+        let taken_over =
+            json!({ "state": "running", "worker": spare.id(), "detail": "the worker is gone" });
+        assert_only_job(&node, taken_over).await;
+        assert_eq!(present(&node, HALL, "identity").await.len(), 2);
+    });
+}
+
+#[test]
+fn a_worker_that_reconnects_keeps_its_job_and_ends_those_that_were_given_up() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+        drop(talk.worker);
+        assert_only_job(&node, json!({ "state": "running", "worker": null })).await;
+
+        let again = Worker::named(&node, "tutor").await;
+        again.say(json!({ "migrateJob": { "jobIds": [talk.job["id"], "AJ_forgotten"] } }));
+        let kept = json!({ "id": talk.job["id"], "state": "running", "worker": again.id() });
+        assert_only_job(&node, kept).await;
+
+        pass(MINUTE / 2).await;
+        assert_eq!(again.all("termination"), [json!({ "jobId": "AJ_forgotten" })]);
+    });
+}
+
+#[test]
+fn a_person_who_comes_back_gets_an_agent_again() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+
+        talk.ada.leave("CLIENT_INITIATED").await;
+        talk.agent.leave("CLIENT_INITIATED").await;
+        assert_only_job(&node, json!({ "state": "succeeded" })).await;
+        assert_eq!(talk.worker.all("assignment").len(), 1);
+
+        let _ada = SignalSocket::join(&node, &talk.adas_token).await;
+        talk.worker.nth("assignment", 1).await;
+    });
+}

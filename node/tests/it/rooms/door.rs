@@ -1,0 +1,114 @@
+//! Invite links, and what hosts decide about their bearers.
+
+use serde_json::{Value, json};
+
+use super::{HALL, LinkBearer, manage, present, refusal, string};
+use crate::harness::{Node, SECOND, SignalSocket, pass, simulate, until};
+
+async fn decide(node: &Node, identity: &Value, decision: Value) {
+    manage(node, "PATCH", &format!("visitors/{}", string(identity)), decision).await;
+}
+
+async fn may_speak(node: &Node, identity: &Value) -> bool {
+    let who = json!({ "room": HALL, "identity": identity });
+    let participant = node.room_admin(HALL).twirp("RoomService/GetParticipant", who).ok().await;
+    let sources = participant["permission"]["canPublishSources"].as_array();
+    sources.is_none_or(|sources| sources.contains(&json!("MICROPHONE")))
+}
+
+#[test]
+fn a_link_expires_on_the_second() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let brief = json!({ "role": "host", "validFor": 120 });
+        let link = manage(&node, "POST", "invite-links", brief).await;
+        let teacher = LinkBearer { link: string(&link["token"]).to_owned(), name: "teacher" };
+
+        pass(119 * SECOND).await;
+        assert_eq!(teacher.knock(&node).await["state"], "admitted");
+        pass(SECOND).await;
+        let refusal = teacher.request(&node, false).await;
+        assert!(string(&refusal.json["detail"]).contains("expired"), "{refusal:?}");
+    });
+}
+
+#[test]
+fn a_mute_outlasts_a_new_token_from_the_same_link() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [pupil] = LinkBearer::invite(&node, "guest", ["pupil-1"]).await;
+        let first_visit = pupil.enter(&node).await;
+        let identity = &first_visit.participant()["identity"];
+
+        decide(&node, identity, json!({ "muted": true })).await;
+        assert!(!may_speak(&node, identity).await);
+        let _second_visit = pupil.enter(&node).await;
+        assert!(!may_speak(&node, identity).await);
+
+        decide(&node, identity, json!({ "muted": false })).await;
+        assert!(may_speak(&node, identity).await);
+    });
+}
+
+#[test]
+fn a_removal_outlasts_a_new_token_from_the_same_link_until_a_host_admits_again() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [pupil] = LinkBearer::invite(&node, "guest", ["pupil-1"]).await;
+        let earlier = pupil.knock(&node).await;
+        let identity = &earlier["identity"];
+        let visit = pupil.enter(&node).await;
+
+        decide(&node, identity, json!({ "admitted": false })).await;
+        visit.told("leave", |_| true).await;
+        assert_eq!(pupil.knock(&node).await, json!({ "state": "removed", "identity": identity }));
+        assert_eq!(refusal(&node, string(&earlier["token"])).await, "TokenExpired");
+
+        decide(&node, identity, json!({ "admitted": true })).await;
+        pupil.enter(&node).await;
+    });
+}
+
+/// The server API only revokes tokens, and the link would give a new one.
+#[test]
+fn a_link_does_not_undo_a_removal_by_the_server_api() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [pupil] = LinkBearer::invite(&node, "guest", ["pupil-1"]).await;
+        let visit = pupil.enter(&node).await;
+
+        let who = json!({ "room": HALL, "identity": visit.participant()["identity"] });
+        node.room_admin(HALL).twirp("RoomService/RemoveParticipant", who).ok().await;
+        assert_eq!(pupil.knock(&node).await["state"], "removed");
+    });
+}
+
+#[test]
+fn an_admission_holds_on_every_node_and_after_the_loss_of_the_one_that_gave_it() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(json!({})).await;
+        manage(&first, "PATCH", "door", json!({ "waitingRoom": true })).await;
+        let [admitted, waiting] =
+            LinkBearer::invite(&second, "guest", ["pupil-1", "pupil-2"]).await;
+
+        let answer = admitted.knock(&third).await;
+        assert_eq!(answer, json!({ "state": "waiting", "identity": answer["identity"] }));
+        assert_eq!(waiting.knock(&first).await["state"], "waiting");
+        decide(&first, &answer["identity"], json!({ "admitted": true })).await;
+        let ticket = admitted.knock(&second).await["token"].take();
+        let _lost_visit = SignalSocket::join(&first, string(&ticket)).await;
+
+        first.cut_off(true);
+        until("pupil-1 to be out of the room", async || {
+            present(&second, HALL, "name").await.is_empty().then_some(())
+        })
+        .await;
+        let _visit = SignalSocket::join(&third, string(&ticket)).await;
+        assert_eq!(waiting.knock(&second).await["state"], "waiting");
+
+        waiting.request(&third, true).ok().await;
+        let door = manage(&second, "GET", "door", Value::Null).await;
+        assert_eq!(door, json!({ "waitingRoom": true }));
+        first.cut_off(false);
+    });
+}

@@ -1,0 +1,3 @@
+//! What live streams have without media.
+
+mod chat;
