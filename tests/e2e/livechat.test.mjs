@@ -4,13 +4,9 @@ import { strict as assert } from "node:assert";
 import { after, before } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { RoomServiceClient } from "livekit-server-sdk";
-
-import { backendToken, Chatter, ChatError, enroll, ok, rest, text, words } from "../harness/chat.mjs";
+import { Chatter, ChatError, enroll, text, words } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
-import { KEY, SECRET } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
-import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 const shared = stage({ node: false });
@@ -162,107 +158,3 @@ const killed = (which) => async ({ room, later }) => {
 };
 scenario("a killed holder's room goes on within seconds under a new epoch, and its users are offline", shared, killed("another"));
 scenario("so does the room of a killed leader", shared, killed("leader"));
-
-scenario("a token of a call lets its person into the call's live chat, and nowhere else", shared, async ({ room, later }) => {
-  const node = shared.cluster.nodes.get(2);
-  const guest = async (identity, grants = {}, options = {}) => {
-    const token = await joinToken(room, identity, grants, options);
-    const chatter = later(new Chatter(node, identity, { token }));
-    await chatter.open();
-    return chatter;
-  };
-  const ana = await guest("Ana of the call", {}, { name: "Ana" });
-  assert.equal(ana.connected.user, "Ana of the call");
-  await join(ana, room);
-  const mute = await guest("listener", { canPublishData: false });
-  await join(mute, room);
-  assert.equal((await mute.refused({ liveSend: { room, content: text("may I") } })).name, "GrantMissing");
-  await say(ana, room, "hello");
-  await until("the listener to hear", () => shown(mute, room).said.length === 1);
-  const [message] = [...shown(mute, room).messages.values()];
-  assert.deepEqual([message.sender, message.name, message.guest], ["Ana of the call", "Ana", true]);
-  assert.equal((await ana.refused({ liveJoin: { room: `${room}-other` } })).name, "WrongRoom");
-  for (const body of [{ sync: {} }, { send: { user: "somebody", cmid: Buffer.alloc(16).toString("base64"), content: text("x") } }, { presenceSubscribe: { users: ["somebody"] } }]) {
-    assert.equal((await ana.refused(body)).name, "GrantMissing");
-  }
-  // Who has an account is in the room of a name until it is a call's, and then needs the call's token as well.
-  const eve = await somebody(later, 3);
-  await join(eve, room);
-  const rooms = new RoomServiceClient(node.http, KEY, SECRET);
-  await rooms.createRoom({ name: room });
-  await eve.push("liveEnded", (ended) => ended.room === room && ended.removed);
-  assert.equal((await eve.refused({ liveJoin: { room } })).name, "GrantMissing");
-  await eve.ask({ liveJoin: { room, token: await joinToken(room, "Eve of the call") } });
-  await until("her to be heard by her account", async () => {
-    await insist(eve, room, "it is me");
-    return [...shown(ana, room).messages.values()].some((one) => one.sender === eve.user && !one.guest);
-  });
-  await rooms.deleteRoom(room);
-  await ana.push("liveEnded", (ended) => ended.room === room);
-  assert.equal((await ana.refused({ liveSend: { room, content: text("anybody there?") } })).name, "LiveNotJoined");
-  assert.deepEqual([...ana.faults, ...mute.faults], []);
-});
-
-scenario("a back end says something, mutes and sends users away, and ends a room, on all nodes", shared, async ({ room, later }) => {
-  const [one, two, three] = [1, 2, 3].map((id) => shared.cluster.nodes.get(id));
-  const token = backendToken();
-  const path = `/rooms/${room}/live`;
-  const nobody = await rest(one, "PUT", `${path}/restraints`, { token, body: { who: "eve", forMs: "60000" } });
-  assert.equal(nobody.status, 404);
-  // Where nobody is yet; any node does.
-  assert.equal((await ok(two, "POST", `${path}/messages`, { token, body: { content: text("soon") } })).offset, "1");
-  const [ana, eve] = [await somebody(later, 1), await somebody(later, 3)];
-  for (const who of [ana, eve]) await join(who, room);
-  for (const node of [one, two, three]) {
-    const seen = await until("the back end to see both", async () => {
-      const state = await ok(node, "GET", path, { token });
-      return state.audience === "2" && state;
-    });
-    assert.deepEqual(seen.messages.map(words), ["soon"]);
-  }
-  assert.equal((await rest(one, "GET", `/rooms/${room}-nowhere/live`, { token })).status, 404);
-  assert.equal((await rest(one, "GET", path, { token: ana.token })).status, 403);
-  await ok(three, "POST", `${path}/messages`, { token, body: { content: text("now"), priority: "PRIORITY_HIGH" } });
-  await until("both announcements", () => [ana, eve].every((who) => shown(who, room).said.length === 2));
-  assert.ok([...shown(eve, room).messages.values()].every(({ system }) => system));
-  await ok(two, "PUT", `${path}/restraints`, { token, body: { who: eve.user, forMs: "600000" } });
-  // Her node may hear of it a moment later than the one that answered.
-  let tries = 0;
-  await until("eve to be muted", async () => (await eve.refusedOr({ liveSend: { room, content: text(`boo ${++tries}`) } })).name === "Muted");
-  await ok(two, "PUT", `${path}/restraints`, { token, body: { who: eve.user, forMs: "0" } });
-  await until("eve to be heard again", async () => (await eve.refusedOr({ liveSend: { room, content: text("sorry") } })).offset !== undefined);
-  await ok(one, "PUT", `${path}/restraints`, { token, body: { who: eve.user, out: true, forMs: "600000" } });
-  await eve.push("liveEnded", (ended) => ended.room === room && ended.removed);
-  assert.equal((await eve.refused({ liveJoin: { room } })).name, "Banned");
-  await until("eve to be gone", () => shown(ana, room).audience === 1);
-  const own = await rest(one, "DELETE", path, { token: ana.token });
-  assert.equal(own.status, 403);
-  await ok(three, "DELETE", path, { token });
-  await ana.push("liveEnded", (ended) => ended.room === room && !ended.removed);
-  assert.equal(shown(ana, room).said.some(([, said]) => said === `boo ${tries}`), false);
-  await join(ana, room);
-  assert.deepEqual(shown(ana, room).said, [], "a room that begins again is empty");
-  assert.deepEqual([...ana.faults, ...eve.faults], []);
-});
-
-scenario("a token that is revoked for a call does not open its live chat on any node, and a newer one does", shared, async ({ room, later }) => {
-  const [one, two, three] = shared.cluster.all;
-  const old = await joinToken(room, "ana");
-  const ana = later(new Chatter(two, "ana", { token: old }));
-  await ana.open();
-  await join(ana, room);
-  await ana.ask({ liveLeave: { room } });
-  const revokedUntil = Math.floor(Date.now() / 1000) + 1;
-  const removal = new RoomServiceClient(one.http, KEY, SECRET).removeParticipant(room, "ana", { revokeTokenTs: BigInt(revokedUntil) });
-  // She is not in the call, and her tokens are revoked all the same.
-  await removal.catch((error) => assert.equal(error.code, "not_found"));
-  for (const node of [two, three]) {
-    await until("the revocation to be applied", async () => (await fetch(`${node.http}/rtc/validate?access_token=${old}`)).status === 401);
-  }
-  assert.equal((await ana.refused({ liveJoin: { room } })).name, "TokenExpired");
-  const account = await somebody(later, 3);
-  assert.match((await account.refused({ liveJoin: { room, token: old } })).message, /revoked/);
-  await until("new tokens to be newer", () => Date.now() >= revokedUntil * 1000);
-  await ana.ask({ renew: { token: await joinToken(room, "ana") } });
-  await join(ana, room);
-});

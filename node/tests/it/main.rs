@@ -5,6 +5,8 @@
 
 #![cfg(test)]
 
+mod callbacks;
+mod chat;
 mod files;
 mod harness;
 mod library;

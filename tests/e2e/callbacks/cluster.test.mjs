@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before } from "node:test";
 
-import { Backend, UNLIMITED, configure, latch, status, subscription } from "../../harness/callbacks.mjs";
+import { Backend, UNLIMITED, configure, latch, subscription } from "../../harness/callbacks.mjs";
 import { Chatter, enroll, newCmid, privately, text, words } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { scenario } from "../../harness/scenario.mjs";
@@ -23,21 +23,6 @@ before(async () => {
   }
 });
 after(() => shared.cluster?.close());
-
-scenario("any node shows the breakers and failures of all, and reports events to an address that only one has", shared, async ({ later }) => {
-  const [first, second, third] = shared.cluster.all;
-  const backend = later(await Backend.start(({ events }) => (events ? 200 : 500)));
-  const address = { name: "lone", url: backend.url };
-  await configure(second, second.settings, { before: [{ ...address, kinds: ["message"], timeout_ms: 5000 }], after: [address] });
-  await enroll(second, ["ada", "bob"]);
-  await later(await Chatter.connect(second, "ada")).send("bob", "asked");
-  await later(await until("ada at the third node", () => Chatter.connect(third, "ada", { device: "other" }))).send("bob", "not asked");
-  const { node, origin } = await subscription(first, "lone", ({ delivered }) => delivered === "2");
-  assert.deepEqual([node, origin], [2, new URL(backend.url).origin]);
-  const { before, calls } = await status(first);
-  assert.deepEqual(before.map(({ node, failed }) => [node, failed]), [[2, "1"]]);
-  assert.deepEqual(calls.filter(({ outcome }) => outcome === "failed").map(({ node, event }) => [node, event]), [[2, "before_message"]]);
-});
 
 scenario("every event arrives in order with a stable id, while every third call fails and leaders and deliverers are killed", shared, async ({ later }) => {
   const { cluster } = shared;

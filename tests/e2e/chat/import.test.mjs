@@ -1,13 +1,11 @@
-// Chat import, search and settings.
+// Chat import.
 
 import { strict as assert } from "node:assert";
 
-import { Chatter, backendToken, chatToken, enroll, logIn, newCmid, ok, privately, rest, signUp, text, words } from "../../harness/chat.mjs";
-import { StoaNode } from "../../harness/node.mjs";
+import { Chatter, backendToken, chatToken, enroll, newCmid, ok, privately, rest, text, words } from "../../harness/chat.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { until } from "../../harness/wait.mjs";
 
-const shared = stage({ node: { config: "chat.sign_up = true" } });
+const shared = stage();
 const people = (room, ...names) => names.map((name) => `${name}.${room}`);
 const LONG_AGO = 1_500_000_000_000;
 /** Rows of one request, at most. */
@@ -122,79 +120,4 @@ extended("a community of thousands comes in evenly, is told in pages, and its ne
   assert.equal((await ana.ask({ groupGet: { group: g } })).members, COUNT + 1);
   const receipts = await ana.ask({ receiptsGet: { conversation: `g:${g}`, seq: "1" } }).catch((error) => error);
   assert.equal(receipts.name, "GroupTooLarge");
-});
-
-scenario("users find words in what they may read, and nowhere else", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const [a, b, c] = people(room, "ana", "ben", "cyd");
-  await enroll(node, [a, b, c]);
-  const [ana, ben, cyd] = await Promise.all([a, b, c].map(async (user) => later(await Chatter.connect(node, user, {}))));
-  await ana.send(b, "Shall we meet at the OLD mill?");
-  await ben.send(a, "at the mill, the old one");
-  await ben.send(c, "the old mill, tomorrow");
-  const { seq } = await ana.send(b, "forget the old mill");
-  await ana.ask({ withdraw: { conversation: privately(a, b), seq } });
-  const found = async (who, search) => (await who.ask({ search })).messages?.map(({ conversation, message }) => `${conversation}/${message.seq}`) ?? [];
-  const ab = privately(a, b);
-  assert.deepEqual(await found(ana, { words: "old MILL" }), [`${ab}/2`, `${ab}/1`]);
-  assert.deepEqual(await found(ana, { words: "mill", sender: a }), [`${ab}/1`]);
-  assert.deepEqual(await found(cyd, { words: "mill" }), [`${privately(b, c)}/1`]);
-  assert.deepEqual((await found(ben, { words: "mill" })).length, 3);
-  assert.deepEqual(await found(ana, { words: "tomorrow" }), []);
-  await assert.rejects(cyd.ask({ search: { words: "mill", conversation: ab } }), /ConversationNotFound/);
-  await assert.rejects(cyd.ask({ search: { words: " " } }), /FieldLength/);
-  await assert.rejects(cyd.ask({ search: { words: "mill", after: "nonsense" } }), /MalformedRequest/);
-  const page = await ok(node, "GET", `/search?as=${b}&words=mill&limit=2`, { token: backendToken() });
-  assert.equal(page.messages.length, 2);
-  const rest_ = await ok(node, "GET", `/search?as=${b}&words=mill&limit=2&after=${page.next}`, { token: backendToken() });
-  assert.deepEqual([rest_.messages.length, rest_.next ?? ""], [1, ""]);
-});
-
-scenario("the device policy is a setting of the installation", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const token = backendToken();
-  const [a] = people(room, "ana");
-  await signUp(node, a);
-  const enter = async (device) => later(await Chatter.connect(node, a, { token: (await logIn(node, a, device)).accessToken, device }));
-  const before = await ok(node, "GET", "/settings", { token });
-  assert.equal(before.devices, "DEVICE_POLICY_MULTI");
-  const [one, two] = [await enter("one"), await enter("two")];
-  try {
-    const changed = await ok(node, "PATCH", "/settings", { token, body: { devices: "DEVICE_POLICY_SINGLE" } });
-    assert.deepEqual({ ...changed, devices: before.devices }, before, "what was not named has changed");
-    await enter("three");
-    // Both were there; the new log-in cannot live with either.
-    assert.deepEqual([await one.ends(), await two.ends()], [4409, 4409]);
-    const person = { token: (await logIn(node, a, "four")).accessToken };
-    assert.equal((await rest(node, "PATCH", "/settings", { ...person, body: { devices: "DEVICE_POLICY_MULTI" } })).status, 403);
-    assert.equal((await rest(node, "PATCH", "/settings", { token, body: { devices: "DEVICE_POLICY_NONE" } })).status, 400);
-    assert.equal((await rest(node, "PATCH", "/settings", { token, body: { retentionMs: "1" } })).status, 400);
-  } finally {
-    await ok(node, "PATCH", "/settings", { token, body: { devices: "DEVICE_POLICY_MULTI" } });
-  }
-});
-
-scenario("the bounds of chat are configuration", shared, async ({ room, later }) => {
-  const limits = "frame_bytes = 8192\nsends_per_second = 1\nsends_burst = 3\nlogins_per_minute = 2\nrest_per_second = 1\n";
-  const node = await StoaNode.start({ config: `chat.sign_up = true\n[chat.limits]\n${limits}` });
-  later({ close: () => node.stop() });
-  const [a, b] = people(room, "ana", "ben");
-  await signUp(node, a);
-  await enroll(node, [b]);
-  const login = await logIn(node, a);
-  const ana = later(await Chatter.connect(node, a, { token: login.accessToken, device: "d1" }));
-  const { frameBytes, sendsBurst, sendsPerSecond, framesPerSecond } = ana.connected.limits;
-  assert.deepEqual([frameBytes, sendsBurst, sendsPerSecond, framesPerSecond], [8_192, 3, 1, 20]);
-  const sends = await Promise.all(Array.from({ length: 6 }, () =>
-    ana.ask({ send: { user: b, cmid: newCmid(), content: text("hello") } }).catch((error) => error)));
-  assert.ok(sends.filter((one) => one.name === "RateLimited").length >= 2);
-  const answers = await Promise.all(Array.from({ length: 12 }, () => rest(node, "GET", "/account", { token: login.accessToken })));
-  assert.ok(answers.some(({ status }) => status === 429), "nobody was told to wait");
-  const tries = [];
-  for (let n = 0; n < 4; n += 1) tries.push((await rest(node, "POST", "/sessions", { body: { user: a, password: "wrong", device: "d2" } })).status);
-  assert.ok(tries.includes(429), `log-ins answered ${tries}`);
-  const big = ana.ask({ send: { user: b, cmid: newCmid(), content: text("x".repeat(10_000)) } }).catch((error) => error);
-  await ana.ends();
-  assert.ok((await big) instanceof Error);
-  await until("the node to be well", async () => (await fetch(`${node.http}/healthz`)).ok);
 });

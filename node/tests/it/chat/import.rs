@@ -1,0 +1,165 @@
+//! Imports of what another server has exported: unreadable rows, and keys of its own.
+
+use serde_json::{Value, json};
+
+use super::support::{assert_says, column, online, rows, string, table};
+use crate::harness::{Node, new_cmid, simulate, text};
+
+/// In milliseconds since the Unix epoch.
+const LONG_AGO: u64 = 1_500_000_000_000;
+const MESSAGES: &str = "/v1/conversations/c:ada:bob/messages";
+
+async fn import(node: &Node, path: &str, body: Value) -> Value {
+    node.backend().post(&format!("{path}/import"), body).ok().await
+}
+
+fn old_message(sender: &str, at: u64, words: &str) -> Value {
+    json!({ "sender": sender, "cmid": new_cmid(), "at": at, "content": text(words) })
+}
+
+#[test]
+fn an_account_that_cannot_be_read_is_refused_alone_with_its_field_and_the_cause() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let accounts = json!([
+            { "user": "ada", "password": null },
+            { "user": true },
+            { "user": "bob", "pasword": "a long one" },
+            { "user": "bob", "profile": { "birthday": 20_261_399 } },
+            { "user": "bob" },
+        ]);
+
+        let told = import(&node, "/v1/accounts", json!({ "accounts": accounts })).await;
+        let told = &told["accounts"];
+        let outcomes = json!(["created", "refused", "refused", "refused", "created"]);
+        assert_eq!(column(told, "outcome"), outcomes);
+        assert_says(&told[1]["message"], "accounts[1].user: text is expected");
+        assert_says(&told[2]["message"], "accounts[2].pasword: ");
+        assert_says(&told[2]["message"], "did you mean password");
+        assert_says(&told[3]["message"], "birthday");
+
+        let misnamed = json!({ "users": [{ "user": "ada" }] });
+        let response = node.backend().post("/v1/accounts/import", misnamed).await;
+        assert_eq!(response.status, 400);
+        assert_says(&response.json["detail"], "users: there is no such field; there are accounts");
+    });
+}
+
+#[test]
+fn a_message_whose_time_is_missing_or_in_seconds_is_refused_alone() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        node.enroll(["ada", "bob"]).await;
+        let messages = json!([
+            old_message("ada", LONG_AGO / 1_000, "in seconds"),
+            old_message("ada", LONG_AGO + 1, "one"),
+            old_message("ada", 0, "no time"),
+            old_message("ada", LONG_AGO + 3, "two"),
+            { "sender": "ada", "cmid": new_cmid(), "timestamp": LONG_AGO, "content": text("x") },
+        ]);
+
+        let told = import(&node, MESSAGES, json!({ "messages": messages })).await["rows"].take();
+        assert_eq!(column(&told, "seq"), json!([null, "1", null, "2", null]));
+        let outcomes = json!(["refused", "created", "refused", "created", "refused"]);
+        assert_eq!(column(&told, "outcome"), outcomes);
+        assert_says(&told[0]["message"], "at: 1500000000 seems to be in seconds");
+        assert_says(&told[4]["message"], "timestamp");
+    });
+}
+
+#[test]
+fn a_reply_finds_its_message_by_cmid_and_a_number_that_may_have_moved_is_left_out() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        let mut messages = [
+            old_message("ada", LONG_AGO, ""),
+            old_message("ada", LONG_AGO + 1, "Lunch?"),
+            old_message("ada", LONG_AGO + 2, "Did you quit?"),
+            old_message("bob", LONG_AGO + 3, "Gladly"),
+            old_message("bob", LONG_AGO + 4, "No"),
+        ];
+        messages[3]["replyToCmid"] = messages[1]["cmid"].clone();
+        messages[4]["options"] = json!({ "replyTo": "3" });
+
+        let told = import(&node, MESSAGES, json!({ "messages": messages })).await;
+        assert_says(&told["rows"][4]["message"], "replyTo was left out");
+        let page = ada.get(MESSAGES).ok().await;
+        let expected =
+            json!([["Lunch?", null], ["Did you quit?", null], ["Gladly", "1"], ["No", null]]);
+        assert_eq!(table(&page["messages"], &["content/text/text", "options/replyTo"]), expected);
+    });
+}
+
+#[test]
+fn a_group_comes_with_its_age_and_names_the_members_that_are_missing() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        node.enroll(["ada", "bob"]).await;
+        let members = ["bob", "late"];
+        let club =
+            json!({ "id": "club", "owner": "ada", "createdAt": LONG_AGO, "members": members });
+
+        let told = import(&node, "/v1/groups", json!({ "groups": [club] })).await["rows"][0].take();
+        assert_eq!(told["outcome"], "created");
+        assert_eq!(table(&told["failed"], &["user", "name"]), json!([["late", "AccountNotFound"]]));
+        let list = node.backend().get("/v1/groups/club/members").ok().await;
+        let since = LONG_AGO.to_string();
+        assert_eq!(column(&list["members"], "joinedAt"), json!([since, since]));
+    });
+}
+
+#[test]
+fn keys_and_parameters_of_a_programs_own_are_passed_over_and_imports_say_so() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let profile = json!({ "name": "Ada", "language": "de" });
+        let accounts = json!([
+            { "user": "ada", "email": "ada@example.org", "profile": profile },
+            { "user": "bob", "_id": 7 },
+        ]);
+
+        let body = json!({ "accounts": accounts, "source": "crm" });
+        let told = import(&node, "/v1/accounts", body).await["accounts"].take();
+        assert_eq!(column(&told, "outcome"), json!(["created", "created"]));
+        assert_says(&told[0]["message"], "no such fields: email, language");
+
+        let group = json!({ "name": "n", "template": 3, "members": ["nobody"] });
+        let group = node.backend().post("/v1/groups?as=ada", group).ok().await;
+        assert_eq!(
+            table(&group["failed"], &["user", "name"]),
+            json!([["nobody", "AccountNotFound"]])
+        );
+        let ban = format!("/v1/groups/{}/bans/bob", string(&group["id"]));
+        node.backend().put(&ban, json!({ "reason": "spam" })).ok().await;
+    });
+}
+
+#[test]
+fn what_one_server_tells_is_taken_by_the_next() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = online(&node, ["ada", "bob"]).await;
+        let backend = node.backend();
+        let club = json!({ "id": "club", "name": "n", "members": ["nobody"] });
+        let mut club = backend.post("/v1/groups?as=ada", club).ok().await;
+        ada.send("bob", "hello").await;
+
+        let page = backend.get(&format!("{MESSAGES}?as=ada&t=17&offset=0&format=json")).ok().await;
+        let mut message = rows(&page["messages"])[0].clone();
+        message["cmid"] = new_cmid().into();
+        let body = json!({ "messages": [message] });
+        let told = import(&node, "/v1/conversations/g:club/messages", body).await;
+        assert_eq!(told["rows"][0]["outcome"], "created");
+        assert_says(&told["rows"][0]["message"], "seq");
+
+        club["name"] = "m".into();
+        backend.patch("/v1/groups/club", club).ok().await;
+
+        let profile = async || backend.get("/v1/profiles?as=ada").ok().await["profiles"][0].take();
+        let mut renamed = profile().await;
+        renamed["name"] = "Ada B".into();
+        backend.patch("/v1/profile?as=ada", renamed).ok().await;
+        assert_eq!(profile().await["name"], "Ada B");
+    });
+}

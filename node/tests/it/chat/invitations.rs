@@ -1,0 +1,40 @@
+//! The invitation links of groups.
+
+use serde_json::{Value, json};
+
+use super::support::{refusal, school, string};
+use crate::harness::{Client, Request, simulate};
+
+const LINK: &str = "/v1/groups/class/link";
+
+fn accept(user: &Client, link: &Value) -> Request {
+    user.post("/v1/group-invitation/accept", json!({ "code": link["code"] }))
+}
+
+#[test]
+fn a_link_admits_without_approval_on_any_node_but_not_the_banned_and_not_once_it_is_replaced() {
+    simulate(async |world| {
+        let [first, second, _] = world.cluster(json!({})).await;
+        let [teacher, pupil, _, stranger] = school(&first).await;
+
+        assert_eq!(refusal(pupil.post(LINK, Value::Null)).await, "ChatNotPermitted");
+        let replaced = teacher.post(LINK, Value::Null).ok().await;
+        let link = teacher.post(LINK, Value::Null).ok().await;
+        assert_eq!(refusal(pupil.get(LINK)).await, "ChatNotPermitted");
+        assert_eq!(refusal(accept(&stranger, &replaced)).await, "NotFound");
+        let preview = format!("/v1/group-invitation?code={}", string(&link["code"]));
+        let expected = json!({ "group": "class", "name": "Class", "members": 3 });
+        assert_eq!(stranger.at(&second).get(&preview).ok().await, expected);
+
+        teacher.put("/v1/groups/class/bans/stranger", json!({})).ok().await;
+        assert_eq!(refusal(accept(&stranger, &link)).await, "Banned");
+        teacher.delete("/v1/groups/class/bans/stranger").ok().await;
+        assert_eq!(accept(&stranger.at(&second), &link).ok().await["member"], true);
+
+        teacher
+            .post("/v1/groups/class/members/remove", json!({ "users": ["stranger"] }))
+            .ok()
+            .await;
+        assert_eq!(refusal(accept(&stranger, &link)).await, "NotFound");
+    });
+}

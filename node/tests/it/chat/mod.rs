@@ -1,0 +1,20 @@
+//! Chat: what users and back ends may do, by the socket and by REST.
+
+mod backend;
+mod bad_input;
+mod calls;
+mod groups;
+mod import;
+mod invitations;
+mod limits;
+mod live;
+mod logins;
+mod outsiders;
+mod people;
+mod private;
+mod reports;
+mod scheduled;
+mod search;
+pub(crate) mod support;
+mod threads;
+mod tokens;

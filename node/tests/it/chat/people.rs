@@ -1,0 +1,84 @@
+//! Finding people by their names.
+
+use serde_json::{Value, json};
+
+use super::support::{column, refusal, school, string};
+use crate::harness::{Client, simulate, text};
+
+async fn find(user: &Client, words: &str) -> Value {
+    column(&user.get(&format!("/v1/people?words={words}")).ok().await["people"], "user")
+}
+
+#[test]
+fn contacts_are_found_by_name_and_strangers_only_if_they_have_chosen_so() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [teacher, pupil, parent, stranger] = school(&node).await;
+        let choice =
+            json!({ "stoa.findable": { "value": "yes", "visibility": "VISIBILITY_PRIVATE" } });
+        pupil.patch("/v1/profile", json!({ "name": "Élève Zéro" })).ok().await;
+        parent
+            .patch("/v1/profile", json!({ "name": "Parent of Zero", "custom": choice }))
+            .ok()
+            .await;
+        stranger.patch("/v1/profile", json!({ "name": "Zero Stranger" })).ok().await;
+
+        assert_eq!(find(&teacher, "zer").await, json!(["parent"]));
+        assert_eq!(find(&teacher, "ero").await, json!([]), "a word is found by its beginning");
+        assert_eq!(find(&teacher, "stranger").await, json!(["stranger"]));
+        assert_eq!(find(&teacher, "%40stranger").await, json!(["stranger"]));
+
+        teacher
+            .post("/v1/messages", json!({ "user": "pupil", "content": text("hello") }))
+            .ok()
+            .await;
+        assert_eq!(find(&teacher, "zer").await, json!(["pupil", "parent"]));
+        assert_eq!(find(&teacher, "ZERO+eleve").await, json!(["pupil"]));
+
+        parent.put("/v1/blocks/teacher", json!({})).ok().await;
+        node.backend().patch("/v1/accounts/pupil/state", json!({ "disabled": true })).ok().await;
+        assert_eq!(find(&teacher, "zer").await, json!([]));
+        assert_eq!(find(&teacher, "parent").await, json!([]));
+        assert_eq!(refusal(teacher.get("/v1/people?words=%20")).await, "MalformedRequest");
+    });
+}
+
+#[test]
+fn a_search_goes_on_at_any_node_by_a_cursor_that_names_nobody() {
+    simulate(async |world| {
+        let [first, second, _] = world.cluster(json!({})).await;
+        let [teacher] = first.enroll(["teacher"]).await;
+        let profile =
+            json!({ "name": "Chorister", "custom": { "stoa.findable": { "value": "yes" } } });
+        let choir: Vec<String> = (0..25).map(|index| format!("choir-{index:02}")).collect();
+        let accounts: Value =
+            choir.iter().map(|user| json!({ "user": user, "profile": profile })).collect();
+        second.backend().post("/v1/accounts/import", json!({ "accounts": accounts })).ok().await;
+
+        let page = teacher.get("/v1/people?words=chorister").ok().await;
+        let cursor = string(&page["next"]);
+        let rest = find(&teacher.at(&second), &format!("chorister&after={cursor}")).await;
+        assert_eq!(column(&page["people"], "user"), json!(choir[..20]));
+        assert_eq!(rest, json!(choir[20..]));
+
+        assert!(!String::from_utf8_lossy(&hex::decode(cursor).unwrap()).contains("choir"));
+        let by_name = teacher.get("/v1/people?words=chorister&after=choir-01");
+        assert_eq!(refusal(by_name).await, "MalformedRequest");
+    });
+}
+
+#[test]
+fn an_operator_lets_strangers_be_found_unless_they_object() {
+    simulate(async |world| {
+        let node = world.node(json!({ "chat": { "findable_by_default": true } })).await;
+        let [teacher, pupil] = node.enroll(["teacher", "pupil"]).await;
+        pupil.patch("/v1/profile", json!({ "name": "First Row" })).ok().await;
+
+        let found = teacher.get("/v1/people?words=row").ok().await;
+        assert_eq!(found, json!({ "people": [{ "user": "pupil", "name": "First Row" }] }));
+
+        let objection = json!({ "custom": { "stoa.findable": { "value": "no" } } });
+        pupil.patch("/v1/profile", objection).ok().await;
+        assert_eq!(teacher.get("/v1/people?words=row").ok().await, json!({}));
+    });
+}
