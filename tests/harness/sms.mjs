@@ -48,26 +48,24 @@ export const messagesTo = async (node, number) => (await admin(node, "GET", `/sm
 
 let clients = 0;
 
-/** The header by which a proxy names a client; by default one that was not seen before. */
-export function from(client = (clients += 1)) {
-  return { "x-forwarded-for": `2001:db8:${client.toString(16)}::1` };
+/** The header by which a proxy names a client that was not seen before. */
+function from() {
+  clients += 1;
+  return { "x-forwarded-for": `2001:db8:${clients.toString(16)}::1` };
 }
 
-export const requestCode = (node, number, more = {}, options = {}) =>
-  rest(node, "POST", "/sms/codes", { body: { number, device: "phone", ...more }, headers: from(), ...options });
+export const requestCode = (node, number, more = {}) =>
+  rest(node, "POST", "/sms/codes", { body: { number, device: "phone", ...more }, headers: from() });
 
 export const logInByCode = (node, number, code, more = {}) =>
   rest(node, "POST", "/sessions/sms", { body: { number, code, device: "phone", ...more }, headers: from() });
 
 export const codeIn = ({ text }) => /\d{6}/.exec(text)[0];
 
-/** A code that is not this one. */
-export const otherThan = (code) => `${(Number(code) + 1) % 1e6}`.padStart(6, "0");
-
 /** Requests a code, and reads it on the phone. */
-export async function receiveCode(node, phones, number, more, options) {
+export async function receiveCode(node, phones, number) {
   const before = phones.textsTo(number).length;
-  const { status, body } = await requestCode(node, number, more, options);
+  const { status, body } = await requestCode(node, number);
   if (status !== 200) throw new Error(`no code for ${number}: ${JSON.stringify(body)}`);
   return codeIn(await phones.textTo(number, before + 1));
 }

@@ -70,6 +70,3 @@ export function protocolTimer(ms, then) {
 export function measuredTime(ms) {
   return new Promise((done) => setTimeout(done, ms));
 }
-
-/** Resolves when at least `leftMs` of the UTC day are left, for what counts by days. */
-export const earlyEnoughInTheDay = (leftMs = 45_000) => until("midnight to pass", () => (Date.now() + leftMs) % 86_400_000 >= leftMs);

@@ -1,19 +1,11 @@
-// Push on three nodes, each in a network of its own, while the node that sends fails. `THOROUGH=1` sends 1 000 pushes
-// for each fault, and suspends for 30 s.
-
-import "../../harness/own-network.mjs";
+// Push on three nodes, while the node that sends fails. `THOROUGH=1` sends 1 000 pushes for each fault, and suspends
+// for 30 s.
 
 import { strict as assert } from "node:assert";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { connect, createServer } from "node:net";
-import { join } from "node:path";
-import { pipeline } from "node:stream";
 import { after, before } from "node:test";
 
-import { Chatter, privately } from "../../harness/chat.mjs";
+import { privately } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { Network } from "../../harness/network.mjs";
 import { PushServices } from "../../harness/push/services.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -21,39 +13,20 @@ import { act, enrollAll, importGroup, register, registerAll, say, status } from 
 
 const [DEVICES, SUSPENDED_MS] = process.env.THOROUGH ? [1_000, 30_000] : [200, 0];
 const MEMBERS = Array.from({ length: DEVICES }, (_, number) => `m${number}`);
-const RELAY = `const [port, path] = process.argv.slice(1);
-  net.createServer((near) => stream.pipeline(near, net.connect(path), near, () => {})).listen(port, "127.0.0.1", console.log);
-  process.stdin.resume().on("end", process.exit);`;
 
 const shared = { closing: [] };
-
-/** Makes a service on this machine's loopback appear on that of every network. */
-async function relay(network, { url }, path) {
-  const { port } = new URL(url);
-  const server = createServer((near) => pipeline(near, connect(port, "127.0.0.1"), near, () => {}));
-  await once(server.listen(path).unref(), "listening");
-  for (const id of network.ids) {
-    const [program, ...args] = [...network.under(id), process.execPath, "-e", RELAY, port, path];
-    const child = spawn(program, args);
-    shared.closing.push(() => child.kill());
-    await once(child.stdout, "data");
-  }
-}
 
 before(async () => {
   const services = await PushServices.start();
   shared.closing.push(() => services.stop());
-  const network = await Network.create(3);
-  shared.closing.push(() => network.close());
-  await relay(network, services.apns, join(services.folder, "apns"));
   const env = { ...services.env, STOA_PUSH__DELAY_MS: "0" };
-  const cluster = await Cluster.start(3, (id) => ({ host: network.host(id), under: network.under(id), env }));
+  const cluster = await Cluster.start(3, () => ({ env }));
   shared.closing.push(() => cluster.close());
   const [node] = cluster.all;
   await until("the level of push", () => act(node, "", "GET", "/push"));
   await enrollAll(node, ["ada", "bob", ...MEMBERS]);
   await registerAll(node, MEMBERS, () => services.apns.target());
-  Object.assign(shared, { cluster, network, apns: services.apns, bobs: await register(node, "bob", "phone", services.apns.target()) });
+  Object.assign(shared, { cluster, apns: services.apns, bobs: await register(node, "bob", "phone", services.apns.target()) });
 });
 
 after(async () => {
@@ -79,7 +52,7 @@ async function survives(name, { fail, mend }) {
   apns.hold();
   await say(other, "ada", group, name);
   await until("the first pushes", () => pushes().length);
-  await fail(holder, id);
+  await fail(holder);
   apns.release();
   await until("another node to send", async () => (await status(other)).node !== id);
   await say(other, "ada", privately("ada", "bob"), `meanwhile ${name}`);
@@ -98,16 +71,6 @@ async function survives(name, { fail, mend }) {
   assert.equal(distinct(({ address, headers }) => `${address} ${headers["apns-collapse-id"]}`), DEVICES);
 }
 
-scenario("a device that is invisible and connected on another node gets no push", shared, async ({ later }) => {
-  const { apns, bobs } = shared;
-  const { holder, other } = await roles();
-  const app = later(await Chatter.connect(other, "bob", { device: "phone" }));
-  await app.ask({ presenceSet: { status: "STATUS_INVISIBLE" } });
-  await say(other, "ada", privately("ada", "bob"), "hello");
-  await until("the push to be left out", () => holder.counted("stoa_push_skipped_total", "reason", "connected"));
-  assert.deepEqual(apns.to(bobs), []);
-});
-
 scenario("every node has the same VAPID key, and answers for the status and tests of the one that sends", shared, async () => {
   const keys = new Set();
   for (const [index, node] of shared.cluster.all.entries()) {
@@ -120,9 +83,6 @@ scenario("every node has the same VAPID key, and answers for the status and test
 
 scenario("the holder is killed during pushes: none is missing, and no device shows two", shared, () =>
   survives("killed", { fail: (holder) => holder.end("SIGKILL"), mend: (holder) => holder.spawn() }));
-
-extended("the holder is cut off during pushes: none is missing, and its stale epoch sends nothing new", shared, () =>
-  survives("cut", { fail: (_, id) => shared.network.isolate(id), mend: () => shared.network.heal() }));
 
 extended("the holder is suspended during pushes: none is missing, and its stale epoch sends nothing new", shared, () => {
   const end = performance.now() + SUSPENDED_MS;

@@ -11,8 +11,8 @@ export const act = (node, user, method, path, body) =>
 
 export const status = (node) => act(node, "", "GET", "/push/status");
 
-export const say = (node, from, conversation, words, options) =>
-  act(node, from, "POST", `/conversations/${conversation}/messages`, { content: text(words), options });
+export const say = (node, from, conversation, words) =>
+  act(node, from, "POST", `/conversations/${conversation}/messages`, { content: text(words) });
 
 /** Registers a target of a stand-in, and returns it. */
 export async function register(node, user, device, target) {

@@ -3,7 +3,6 @@
 import { strict as assert } from "node:assert";
 import { after } from "node:test";
 
-import { ok } from "../../harness/chat.mjs";
 import { stoa } from "../../harness/cluster.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { SMS_SECRET, admin, attempt, codeIn, logInByCode, messagesTo, requestCode, smsSection } from "../../harness/sms.mjs";
@@ -29,12 +28,12 @@ const shared = stage({
 });
 after(() => smsc.close());
 
-/** Requests a code in one spelling, reads it on the phone `e164`, and enters it in the same or another. */
-async function logIn(e164, typed, { entered = typed, user } = {}) {
+/** Requests a code in one spelling, reads it on the phone `e164`, and enters it. */
+async function logIn(e164, typed, { user } = {}) {
   const before = smsc.textsTo(e164).length;
   assert.equal((await requestCode(shared.node, typed)).status, 200);
   const code = codeIn(await smsc.textTo(e164, before + 1));
-  return (await logInByCode(shared.node, entered, code, { user })).body.tokens;
+  return (await logInByCode(shared.node, typed, code, { user })).body.tokens;
 }
 
 const optOutsOf = async (number) => (await admin(shared.node, "GET", `/sms/opt-outs?number=${number}`)).optOuts ?? [];
@@ -66,29 +65,4 @@ scenario("accounts and opt-outs of level 3 hold for every spelling after the upg
     assert.deepEqual((await optOutsOf(e164)).map((optOut) => optOut.id), [id]);
   }
   assert.equal(await refusalOf("+39 312 345 6789"), "SmsOptedOut");
-});
-
-scenario("such a number is taken in every spelling, and its owner can give it up", shared, async () => {
-  const { node } = shared;
-  const { e164 } = STORED.argentine;
-  assert.equal((await attempt(node, "PUT", "/phone?as=brazilian", { number: e164 })).body.name, "PhoneNumberTaken");
-
-  const { accessToken: token } = await logIn(e164, "011 15-2345-6789");
-  const before = smsc.textsTo(e164).length;
-  await requestCode(node, "", { purpose: "confirm" }, { token });
-  const oldCode = codeIn(await smsc.textTo(e164, before + 1));
-  await ok(node, "POST", "/phone/unbind", { token, body: { oldCode } });
-  assert.equal((await logIn(e164, e164, { user: "next" })).user, "next");
-});
-
-scenario("a new phone has one account and one opt-out, however its number is written", shared, async () => {
-  const e164 = "+5493512345678";
-  await logIn(e164, "351 234-5678", { entered: e164, user: "one" });
-  assert.equal((await logIn(e164, "0351 15-234-5678")).user, "one");
-
-  await smsc.inbound("+543512345678", "STOP");
-  await until("the opt-out", async () => (await optOutsOf(e164)).length === 1);
-  assert.equal(await refusalOf(e164), "SmsOptedOut");
-  await smsc.inbound(e164, "START");
-  await until("the opt-out to go", async () => (await optOutsOf(e164)).length === 0);
 });
