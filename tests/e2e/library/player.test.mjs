@@ -6,14 +6,14 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 
 import { openConsole } from "../../harness/console.mjs";
-import { EAGER, ffmpeg, film, LibraryClient, scratch } from "../../harness/library.mjs";
+import { EAGER, ffmpeg, film, LibraryClient, LOCAL_URLS, scratch } from "../../harness/library.mjs";
 import { OPEN_STREAMS } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { passOn } from "../live/kit/stream.mjs";
 
 const SECONDS = 20;
-const env = { ...EAGER, ...OPEN_STREAMS, STOA_LIBRARY__PLAY__REFERERS: '["127.0.0.1"]' };
+const env = { ...EAGER, ...OPEN_STREAMS, ...LOCAL_URLS, STOA_LIBRARY__PLAY__REFERERS: '["127.0.0.1"]' };
 const shared = stage({ node: { env }, chromium: true });
 const library = () => new LibraryClient(shared.node);
 const source = () => (shared.source ??= film("harbour.mp4", { seconds: SECONDS, video: "testsrc2=s=160x90:r=5", audio: "sine=r=22050", more: ["-g", "5"] }));
