@@ -7,9 +7,10 @@ use clap::{Parser, ValueEnum};
 
 use crate::{
     needs::{self, For},
-    package, released,
-    run::{cargo, command, npm, output, run, say},
-    up,
+    package,
+    profile::Profile,
+    released,
+    run::{cargo, command, npm, output, run, say, target},
 };
 
 /// What to measure.
@@ -92,48 +93,49 @@ struct Live {
 }
 
 /// Measures.
-pub(crate) fn bench(what: What, args: &[String]) -> Result<()> {
-    say(&machine());
+pub(crate) fn bench(what: What, is_release: bool, args: &[String]) -> Result<()> {
+    let profile = if is_release { Profile::Release } else { Profile::Tune };
+    say(&format!("{}; profile {}", machine(), profile.name()));
     match what {
-        What::Sfu => sfu(args),
-        What::Peers => peers(args),
-        What::Join => join(args),
+        What::Sfu => sfu(profile, args),
+        What::Peers => peers(profile, args),
+        What::Join => join(profile, args),
         What::Media => media(args),
-        What::Links => links(args),
-        What::Im => by_loadgen("bench-im", args),
-        What::History => by_browser("bench:history", args),
-        What::Search => by_browser("bench:search", args),
-        What::Live => live(args),
-        What::Relay => relay(args),
-        What::Room => by_browser("bench:room", args),
-        What::Clients => clients(args),
-        What::Edges => by_browser("bench:edges", args),
-        What::Nodes => by_browser("bench:nodes", args),
-        What::Compare => compare(args),
+        What::Links => links(profile, args),
+        What::Im => by_loadgen(profile, "bench-im", args),
+        What::History => by_browser(profile, "bench:history", args),
+        What::Search => by_browser(profile, "bench:search", args),
+        What::Live => live(profile, args),
+        What::Relay => relay(profile, args),
+        What::Room => by_browser(profile, "bench:room", args),
+        What::Clients => clients(profile, args),
+        What::Edges => by_browser(profile, "bench:edges", args),
+        What::Nodes => by_browser(profile, "bench:nodes", args),
+        What::Compare => compare(profile, args),
     }
 }
 
-fn sfu(args: &[String]) -> Result<()> {
+fn sfu(profile: Profile, args: &[String]) -> Result<()> {
     for (package, bench) in
         [("sfu-core", "fanout"), ("sfu-shard", "forward"), ("sfu-shard", "costs")]
     {
-        let mut cargo = cargo(&["bench", "--locked", "--package", package, "--bench", bench, "--"]);
-        run(cargo.args(args))?;
+        let mut cargo = profile.cargo("bench");
+        run(cargo.args(["--package", package, "--bench", bench, "--"]).args(args))?;
     }
     Ok(())
 }
 
-fn peers(args: &[String]) -> Result<()> {
+fn peers(profile: Profile, args: &[String]) -> Result<()> {
     let livekit = format!("--livekit={}", needs::livekit_server()?.display());
-    by_loadgen("bench-peers", &[&[livekit], args].concat())
+    by_loadgen(profile, "bench-peers", &[&[livekit], args].concat())
 }
 
-fn join(args: &[String]) -> Result<()> {
+fn join(profile: Profile, args: &[String]) -> Result<()> {
     let mut args = args.to_vec();
     if let Some(word) = args.iter_mut().find(|word| *word == "--livekit") {
         *word = format!("--livekit-server={}", needs::livekit_server()?.display());
     }
-    by_browser("bench:join", &args)
+    by_browser(profile, "bench:join", &args)
 }
 
 fn media(args: &[String]) -> Result<()> {
@@ -141,27 +143,27 @@ fn media(args: &[String]) -> Result<()> {
     run(cargo.args(args))
 }
 
-fn links(args: &[String]) -> Result<()> {
+fn links(profile: Profile, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
     needs::npm_packages("tests")?;
-    let stoa = production()?;
+    let stoa = programs(profile, &[])?;
     let chaos = Path::new(&stoa).with_file_name("stoa-chaos");
     let mut bench = npm("tests", &["run", "--silent", "bench:links", "--"]);
     run(bench.args(args).env("STOA", &stoa).env("CHAOS", chaos))
 }
 
-fn relay(args: &[String]) -> Result<()> {
+fn relay(profile: Profile, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
     needs::npm_packages("tests")?;
     needs::python_packages()?;
     let mut bench = command("node", &["tests/bench/relay.mjs"]);
     if !args.iter().any(|word| word.starts_with("--programs")) {
-        bench.env("STOA", production()?);
+        bench.env("STOA", programs(profile, &[])?);
     }
     run(bench.args(args))
 }
 
-fn compare(args: &[String]) -> Result<()> {
+fn compare(profile: Profile, args: &[String]) -> Result<()> {
     let (commit, options) = match args.split_first() {
         Some((first, rest)) if !first.starts_with('-') => (Some(first), rest),
         _ => (None, args),
@@ -175,15 +177,16 @@ fn compare(args: &[String]) -> Result<()> {
         node
     };
     needs::npm_packages("tests")?;
-    // A mistyped option should not be found only after two release builds.
+    // A mistyped option should not be found only after two builds.
     run(script().arg("--check"))?;
 
     let mut bench = script();
     if let Some(commit) = commit {
         let hash = commit_hash(commit)?;
         needs::packages(For::Test)?;
-        let earlier = released::optimised_program(&hash)?;
-        bench.arg(format!("--programs={},{}", earlier.display(), production()?));
+        let earlier = released::program_in(profile, &hash)?;
+        let current = programs(profile, &["stoa", "stoa-loadgen"])?;
+        bench.arg(format!("--programs={},{current}", earlier.display()));
     }
     if options.iter().any(|word| word == "--livekit") {
         bench.arg("--livekit-server").arg(needs::livekit_server()?);
@@ -199,10 +202,10 @@ fn commit_hash(revision: &str) -> Result<String> {
     Ok(hash.trim().to_owned())
 }
 
-fn clients(args: &[String]) -> Result<()> {
+fn clients(profile: Profile, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
     needs::npm_packages("tests")?;
-    let stoa = production()?;
+    let stoa = programs(profile, &[])?;
     let adapter = ["--package", "sdk-client", "--example", "conformance_adapter"];
     let release = package::build_library(&adapter)?;
     package::prepare_adapters(&release)?;
@@ -214,51 +217,50 @@ fn clients(args: &[String]) -> Result<()> {
     run(bench.args(args).env("STOA", stoa))
 }
 
-/// Builds every program for production, and returns where the node's is. Always all of them: cargo
-/// would build what they share again for each choice.
-fn production() -> Result<String> {
-    let packages = ["stoa", "live-mixer", "loadgen", "chaos"];
-    let packages = packages.iter().flat_map(|package| ["--package", package]);
-    run(cargo(&["build", "--locked", "--release"]).args(packages))?;
-    Ok(up::stoa(true))
+/// Builds the named programs, or all, and returns where the node's is.
+fn programs(profile: Profile, names: &[&str]) -> Result<String> {
+    let mut build = profile.cargo("build");
+    // Always all packages: cargo would build what they share again for each choice.
+    build.args(["stoa", "live-mixer", "loadgen", "chaos"].map(|name| format!("--package={name}")));
+    run(build.args(names.iter().map(|name| format!("--bin={name}"))))?;
+    Ok(target().join(profile.folder()).join("stoa").to_string_lossy().into_owned())
 }
 
-/// Builds the program for production and has one of the tests' scripts measure it with a browser.
-fn by_browser(script: &str, args: &[String]) -> Result<()> {
+/// Builds the programs and has one of the tests' scripts measure it with a browser.
+fn by_browser(profile: Profile, script: &str, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
     needs::npm_packages("tests")?;
-    let stoa = production()?;
+    let stoa = programs(profile, &[])?;
     let mut bench = npm("tests", &["run", "--silent", script, "--"]);
     run(bench.args(args).env("STOA", stoa))
 }
 
-/// Builds the program and the load generator for production and has the generator measure; it
-/// starts the nodes itself.
-fn by_loadgen(what: &str, args: &[String]) -> Result<()> {
-    let stoa = production()?;
+/// Builds the programs and has the load generator measure; it starts the nodes itself.
+fn by_loadgen(profile: Profile, what: &str, args: &[String]) -> Result<()> {
+    let stoa = programs(profile, &[])?;
     let loadgen = Path::new(&stoa).with_file_name("stoa-loadgen");
     let mut bench = command(&loadgen.to_string_lossy(), &[what, "--stoa", &stoa]);
     run(bench.args(args))
 }
 
-fn live(args: &[String]) -> Result<()> {
+fn live(profile: Profile, args: &[String]) -> Result<()> {
     let words = std::iter::once("bench").chain(args.iter().map(String::as_str));
     let Live { only, args } = Live::try_parse_from(words)?;
     ensure!(args.is_empty() || only.len() == 1, "arguments are for one part: choose it by --only");
     needs::packages(For::Test)?;
-    only.into_iter().try_for_each(|part| live_part(part, &args))
+    only.into_iter().try_for_each(|part| live_part(profile, part, &args))
 }
 
-fn live_part(part: LivePart, args: &[String]) -> Result<()> {
+fn live_part(profile: Profile, part: LivePart, args: &[String]) -> Result<()> {
     match part {
         LivePart::Mixer => {
             let what = ["--package", "live-mixer", "--bench", "mix", "--"];
-            run(cargo(&["bench", "--locked"]).args(what).args(args))
+            run(profile.cargo("bench").args(what).args(args))
         }
-        LivePart::Viewers => by_loadgen("bench-live", args),
-        LivePart::Delay => by_browser("bench:delay", args),
-        LivePart::Deaths => by_browser("bench:deaths", args),
-        LivePart::Drift => by_browser("bench:drift", args),
+        LivePart::Viewers => by_loadgen(profile, "bench-live", args),
+        LivePart::Delay => by_browser(profile, "bench:delay", args),
+        LivePart::Deaths => by_browser(profile, "bench:deaths", args),
+        LivePart::Drift => by_browser(profile, "bench:drift", args),
     }
 }
 

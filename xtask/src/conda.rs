@@ -15,7 +15,6 @@ use anyhow::{Context, Result, ensure};
 
 use crate::{
     environments::Environment,
-    plan::Plan,
     run::{command, run},
     system::exists,
 };
@@ -96,15 +95,6 @@ impl Program {
         let stamp = prefix.join(STAMP);
         fs::write(&stamp, self.spec).with_context(|| format!("cannot write {}", stamp.display()))
     }
-}
-
-/// Installs those of [`TEST_PROGRAMS`] that are missing.
-///
-/// # Errors
-///
-/// The installer fails.
-pub(crate) fn test_packages() -> Result<()> {
-    Plan::default().with_programs(&TEST_PROGRAMS).carry_out()
 }
 
 /// The name of this platform, if the programs cannot be installed on it.

@@ -10,9 +10,12 @@
 //! - [`system`]: the distribution that this runs on
 //! - [`up`]: builds and runs one node with the demo page
 //! - [`check`]: the steps that must pass before a change lands
-//! - [`slowest`]: which tests and crates took the longest
+//! - [`changed`]: which of them a change needs
+//! - [`parts`]: the parts of the product, with their sources and scenarios
+//! - [`features`]: the check that all crates share one build of each library
 //! - [`tidy`]: the rules of the workspace as tests
 //! - [`lint`]: the linters of TypeScript, JavaScript and Python
+//! - [`profile`]: the ways to compile the programs
 //! - [`release`]: the programs as they are given out
 //! - [`package`]: Debian packages, archives and images of them, and the chat SDKs
 //! - [`released`]: programs of earlier releases
@@ -24,21 +27,23 @@
 
 mod apt;
 mod bench;
+mod changed;
 mod check;
 mod conda;
 mod environments;
-mod failures;
+mod features;
 mod fuzz;
 mod lint;
 mod needs;
 mod obstacles;
 mod package;
+mod parts;
 mod plan;
+mod profile;
 mod reference;
 mod release;
 mod released;
 mod run;
-mod slowest;
 mod sweep;
 mod system;
 mod tidy;
@@ -84,15 +89,7 @@ enum Task {
         commit: String,
     },
     /// Installs what is missing and runs every test that must pass before a change lands.
-    Test {
-        /// Runs only the steps with these names.
-        #[arg(long, value_delimiter = ',')]
-        only: Vec<String>,
-        /// Also runs what takes long and guards no promise of its own, as one does before a
-        /// release.
-        #[arg(long)]
-        all: bool,
-    },
+    Test(check::Options),
     /// The same as `test`.
     Ci,
     /// Proves the rules of the workspace: dependency edges, purity, budgets, dead files, generated
@@ -129,6 +126,9 @@ enum Task {
         /// What.
         #[arg(value_enum)]
         what: bench::What,
+        /// Measures release builds, as for a published figure, instead of the profile `tune`.
+        #[arg(long)]
+        release: bool,
         /// Passed to the benchmark.
         #[arg(last = true)]
         args: Vec<String>,
@@ -144,15 +144,15 @@ fn main() -> ExitCode {
         Task::Adapters { library } => package::prepare_adapters(&library),
         Task::Release => release::release(),
         Task::Released { commit } => released::program(&commit).map(drop),
-        Task::Test { only, all } => check::check(&only, all),
-        Task::Ci => check::check(&[], false),
+        Task::Test(options) => check::check(&options),
+        Task::Ci => check::check(&check::Options::default()),
         Task::Tidy => tidy::tidy(),
         Task::Reference { keys } => reference::write(keys),
         Task::Fmt { check } => run::run(&mut run::fmt(check)),
         Task::Doc => run::run(&mut run::doc()),
         Task::Fuzz { target, seconds } => fuzz::fuzz(&target, seconds),
         Task::Sweep(sweep) => sweep::sweep(&sweep),
-        Task::Bench { what, args } => bench::bench(what, &args),
+        Task::Bench { what, release, args } => bench::bench(what, release, &args),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,

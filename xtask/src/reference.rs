@@ -18,8 +18,7 @@ pub(crate) fn write(with_keys: bool) -> Result<()> {
     }
 
     if with_keys {
-        // With the whole workspace, cargo reuses what `cargo xtask test` has compiled.
-        let mut test = cargo(&["test", "--workspace", "--lib", "--locked", "--quiet"]);
+        let mut test = cargo(&["test", "--package=stoa", "--lib", "--locked", "--quiet"]);
         run(test.arg("the_reference_of_keys_is_up_to_date").env("WRITE_REFERENCE", "1"))?;
         say("wrote docs/reference/keys.md");
     }

@@ -8,7 +8,7 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail};
 
 use crate::conda;
 
@@ -158,21 +158,6 @@ pub(crate) fn idly(command: &Command) -> Command {
         };
     }
     idle
-}
-
-/// Runs without showing anything; returns whether it succeeded and what it printed.
-pub(crate) fn run_quietly(command: &mut Command) -> (Result<()>, String) {
-    let typed = typed(command);
-    let out = match command.output() {
-        Ok(out) => out,
-        Err(error) => return (Err(error).context(format!("cannot start: {typed}")), String::new()),
-    };
-    let mut printed = format!("+ {typed}\n");
-    printed.push_str(&String::from_utf8_lossy(&out.stdout));
-    printed.push_str(&String::from_utf8_lossy(&out.stderr));
-    let status = out.status;
-    let done = if status.success() { Ok(()) } else { Err(anyhow!("{typed} ended with {status}")) };
-    (done, printed)
 }
 
 /// Runs quietly and returns the standard output.

@@ -78,8 +78,13 @@ pub(crate) fn build(release: bool) -> Result<String> {
 /// Builds one program with the features of the whole workspace, so that the next program and the
 /// tests reuse its crates.
 fn cargo_build(program: &str, release: bool) -> Command {
-    let last = if release { "--release" } else { "--example=dev_features" };
-    cargo(&["build", "--locked", "--workspace", "--bin", program, last])
+    // A release must not get the features of tests.
+    let last: &[&str] = if release {
+        &["--release", "--exclude=workspace-hack"]
+    } else {
+        &["--example=dev_features"]
+    };
+    cargo(&[&["build", "--locked", "--workspace", "--bin", program], last].concat())
 }
 
 /// Where the program is once it was built.

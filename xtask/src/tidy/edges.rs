@@ -28,6 +28,8 @@ struct Package {
 #[derive(Deserialize)]
 struct Target {
     src_path: String,
+    /// Whether cargo compiles its tests.
+    test: bool,
 }
 
 #[derive(Deserialize)]
@@ -65,6 +67,8 @@ pub(crate) struct Graph {
     pub(crate) all: BTreeMap<String, BTreeSet<String>>,
     /// Paths, from the root of the clone, of the first file of every target of the workspace.
     pub(crate) roots: BTreeSet<String>,
+    /// Those of `roots` whose tests are not compiled.
+    pub(crate) untested_roots: BTreeSet<String>,
 }
 
 impl Graph {
@@ -82,9 +86,14 @@ impl Graph {
             let folder = folder.strip_prefix(root).unwrap_or(folder);
             graph.members.insert(package.id.clone(), folder.to_string_lossy().into_owned());
 
-            let paths = package.targets.iter().map(|target| Path::new(&target.src_path));
-            let inside = paths.filter_map(|path| path.strip_prefix(root).ok());
-            graph.roots.extend(inside.map(|path| path.to_string_lossy().into_owned()));
+            for target in &package.targets {
+                let Ok(path) = Path::new(&target.src_path).strip_prefix(root) else { continue };
+                let path = path.to_string_lossy().into_owned();
+                if !target.test {
+                    graph.untested_roots.insert(path.clone());
+                }
+                graph.roots.insert(path);
+            }
         }
         for node in &metadata.resolve.nodes {
             let normal = |dep: &&Dep| dep.dep_kinds.iter().any(|kind| kind.kind.is_none());
@@ -99,6 +108,30 @@ impl Graph {
     /// The name of a package.
     pub(crate) fn name<'a>(&'a self, id: &'a str) -> &'a str {
         self.packages.get(id).map_or(id, |(name, _)| name)
+    }
+
+    /// The id and the folder of the workspace's package that has this file.
+    pub(crate) fn member_with(&self, path: &str) -> Option<(&str, &str)> {
+        let has_file =
+            |folder: &str| path.strip_prefix(folder).is_some_and(|it| it.starts_with('/'));
+        let (id, folder) = self.members.iter().find(|(_, folder)| has_file(folder))?;
+        Some((id, folder))
+    }
+
+    /// The workspace's packages whose code or tests are compiled with this package, by id.
+    pub(crate) fn users<'a>(&'a self, id: &'a str) -> BTreeSet<&'a str> {
+        let using = |edges: &'a BTreeMap<String, BTreeSet<String>>, used: &'a str| {
+            let members = self.members.keys().map(String::as_str);
+            members.filter(move |id| edges.get(*id).is_some_and(|deps| deps.contains(used)))
+        };
+
+        let mut linked = BTreeSet::from([id]);
+        let mut open = vec![id];
+        while let Some(used) = open.pop() {
+            open.extend(using(&self.normal, used).filter(|user| linked.insert(user)));
+        }
+        // A package that only its tests use is not passed on to its own users.
+        linked.into_iter().flat_map(|used| using(&self.all, used)).collect()
     }
 
     fn members_with_name(&self, name: &str) -> impl Iterator<Item = &String> {

@@ -10,14 +10,18 @@
 //! - [`cycles`]: module cycles across folders
 //! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
+//! - [`parts`]: tests and crates that `test --changed` would forget
+//! - [`targets`]: the settings of crates that keep builds small
 
 mod budget;
 mod cycles;
 mod dead;
-mod edges;
+pub(crate) mod edges;
 mod layers;
 mod links;
 mod names;
+pub(crate) mod parts;
+pub(crate) mod targets;
 mod text;
 
 #[cfg(test)]
@@ -29,6 +33,7 @@ use anyhow::{Context, Result, bail};
 use platform_metrics::Metric;
 
 use crate::{
+    parts::PARTS,
     reference,
     run::{at, cargo, command, output, root, say},
 };
@@ -58,6 +63,8 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(edges::reaching(&graph, layers::RAFT, layers::STATE));
     broken.extend(edges::unlicensed(&graph, &edges::strings_of(&deny, "allow")));
     broken.extend(edges::banned(&graph, &edges::strings_of(&deny, "deny")));
+    broken.extend(targets::check(&graph, &files));
+    broken.extend(parts::check(PARTS, &graph, &files));
     broken.extend(budget::files(&files));
     broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
@@ -89,7 +96,7 @@ fn stale_page(files: &[File], path: &str, text: &str) -> Option<String> {
 }
 
 /// Every file that is or could be committed.
-fn files() -> Result<Vec<File>> {
+pub(crate) fn files() -> Result<Vec<File>> {
     let list = ["ls-files", "--cached", "--others", "--exclude-standard", "-z"];
     let list = output(&mut command("git", &list))?;
     let paths = list.split('\0').filter(|path| !path.is_empty() && !path.starts_with(BUILT_PAGES));
@@ -103,7 +110,7 @@ fn read(root: &Path, path: &str) -> Option<File> {
 }
 
 /// The packages and who depends on whom.
-fn graph() -> Result<edges::Graph> {
+pub(crate) fn graph() -> Result<edges::Graph> {
     let metadata = ["metadata", "--format-version=1", "--locked", "--all-features"];
     let json = output(&mut cargo(&metadata))?;
     let metadata =

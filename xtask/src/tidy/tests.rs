@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use super::{
     File, budget, cycles, dead,
     edges::{self, Graph},
-    layers, links, names, stale_page, text,
+    layers, links, names, parts, stale_page, targets, text,
 };
+use crate::parts::Part;
 
 fn file(path: &str, text: &str) -> File {
     File { path: path.into(), text: Some(text.into()) }
@@ -257,4 +258,63 @@ fn a_cycle_through_a_folder_is_reported() {
     };
     assert_eq!(with("use crate::live::Access;"), ["node: cycle live -> config -> live"]);
     assert!(with("/// See [`crate::live`].\nuse crate::{clock::{a, live}};").is_empty());
+}
+
+#[test]
+fn a_test_file_or_a_crate_of_no_part_is_reported_and_so_is_an_entry_without_a_file() {
+    let table = [Part { name: "rooms", sources: &["rooms/"], scenarios: &["e2e/room."] }];
+    let graph = graph(&[("rooms-control", &[]), ("fuzz", &[])]);
+    let broken = |paths: &[&str]| {
+        let files: Vec<File> = paths.iter().map(|path| file(path, "")).collect();
+        parts::check(&table, &graph, &files).join("\n")
+    };
+    let source = "rooms/control/src/lib.rs";
+    let test = "tests/e2e/room.test.mjs";
+
+    assert_eq!(broken(&[source, test, "tests/deploy/helm.test.mjs"]), "");
+    assert!(broken(&[source, test, "tests/e2e/rooms.test.mjs"]).contains("belongs to no part"));
+    assert!(broken(&[source, test, "tests/new/room.test.mjs"]).starts_with("no step runs"));
+    assert!(broken(&[source]).ends_with("names tests/e2e/room., which is gone"));
+
+    let files = [file(source, ""), file(test, "")];
+    let crates = parts::check(&table, &self::graph(&[("proto", &[])]), &files);
+    assert!(crates[0].starts_with("the crate proto belongs to no part"), "{crates:?}");
+}
+
+#[test]
+fn a_crate_needs_the_workspace_hack_for_its_tests_and_for_nothing_else() {
+    let advice = ["proto needs workspace-hack in its dev-dependencies alone"];
+    assert_eq!(targets::check(&graph(&[("proto", &[])]), &[]), advice);
+
+    let mut graph = graph(&[("proto", &["workspace-hack"])]);
+    assert_eq!(targets::check(&graph, &[]), advice);
+    graph.normal.clear();
+    assert!(targets::check(&graph, &[]).is_empty());
+}
+
+#[test]
+fn a_test_in_a_target_whose_tests_are_not_compiled_is_reported() {
+    let mut graph = graph(&[("node", &["workspace-hack"])]);
+    graph.normal.clear();
+    graph.roots.extend(["node/src/lib.rs", "node/src/main.rs"].map(String::from));
+    graph.untested_roots.insert("node/src/main.rs".into());
+    let hidden = |graph: &Graph, path| targets::check(graph, &[file(path, "  #[test]\n")]).len();
+
+    assert_eq!(hidden(&graph, "node/src/main.rs"), 1);
+    assert_eq!(hidden(&graph, "node/src/log.rs"), 0);
+    graph.untested_roots.insert("node/src/lib.rs".into());
+    assert_eq!(hidden(&graph, "node/src/log.rs"), 1);
+    assert_eq!(hidden(&graph, "node/tests/it/main.rs"), 0);
+}
+
+#[test]
+fn only_libraries_with_a_block_of_code_in_their_documentation_have_doctests() {
+    let mut graph = graph(&[("node", &["gateway", "proto"])]);
+    graph.roots.extend(["gateway/src/lib.rs", "proto/src/lib.rs"].map(String::from));
+    let files = [
+        file("proto/src/time.rs", "    /// ```\n    /// now();\n    /// ```\n"),
+        file("gateway/src/lib.rs", "//! ```text\n//! ```\nconst FENCE: &str = \"```\";\n"),
+        file("node/src/main.rs", "//! ```\n"),
+    ];
+    assert_eq!(targets::crates_with_doctests(&graph, &files), BTreeSet::from(["proto".into()]));
 }

@@ -68,25 +68,43 @@ fn scenario(line: &str) -> Option<(&str, f64)> {
 
 /// One unit of a build, as cargo writes it for its page of timings.
 #[derive(Deserialize)]
-struct Unit {
+pub(crate) struct Unit {
     name: String,
     target: String,
     duration: f64,
 }
 
-/// The crates whose compilation took the longest in the build that wrote `page` (`cargo build
-/// --timings`).
+/// What the build that wrote `page` has compiled (`cargo build --timings`).
 ///
 /// # Errors
 ///
 /// The page is not there, or not as expected.
-pub(crate) fn dearest_crates(page: &Path) -> Result<Durations> {
+pub(crate) fn compiled_units(page: &Path) -> Result<Vec<Unit>> {
     let page = fs::read_to_string(page).with_context(|| format!("reading {}", page.display()))?;
-    let mut durations = Durations::default();
-    for Unit { name, target, duration } in units(&page)? {
-        durations.taken.push((duration, format!("{name}{target}")));
-    }
-    Ok(durations)
+    units(&page)
+}
+
+/// The compilations by what they took.
+pub(crate) fn dearest_crates(units: Vec<Unit>) -> Durations {
+    let compiled = units.into_iter().filter(|unit| unit.duration > 0.0);
+    let taken = compiled.map(|unit| (unit.duration, format!("{}{}", unit.name, unit.target)));
+    Durations { taken: taken.collect(), ..Durations::default() }
+}
+
+/// The compiler's time for others' libraries, for our crates and for their tests, a line each.
+pub(crate) fn time_by_kind(units: &[Unit], is_ours: impl Fn(&str) -> bool) -> Vec<String> {
+    let kind_of = |unit: &Unit| match unit {
+        Unit { name, .. } if !is_ours(name) => "libraries",
+        Unit { target, .. } if target.contains("test") => "our tests",
+        Unit { .. } => "our crates",
+    };
+    let line = |kind: &str| {
+        let of_kind = units.iter().filter(|unit| unit.duration > 0.0 && kind_of(unit) == kind);
+        let (count, seconds) =
+            of_kind.fold((0, 0.0), |(count, seconds), unit| (count + 1, seconds + unit.duration));
+        format!("{seconds:>7.0} s  in {kind} (compilations: {count})")
+    };
+    ["libraries", "our crates", "our tests"].map(line).into()
 }
 
 /// Where cargo writes its page of timings.
@@ -102,7 +120,7 @@ fn units(page: &str) -> Result<Vec<Unit>> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Durations, units};
+    use super::{Durations, time_by_kind, units};
 
     #[test]
     fn lines_of_both_runners_are_sorted_by_what_they_took() {
@@ -133,5 +151,7 @@ mod tests {
             const CONCURRENCY_DATA = [];"#;
         let units = units(page).unwrap();
         assert_eq!((units[0].name.as_str(), units[0].target.as_str()), ("im", " (test)"));
+        assert_eq!(time_by_kind(&units, |_| true)[2], "      2 s  in our tests (compilations: 1)");
+        assert_eq!(time_by_kind(&units, |_| false)[0], "      2 s  in libraries (compilations: 1)");
     }
 }

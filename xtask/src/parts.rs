@@ -1,0 +1,351 @@
+//! The parts of the product: which sources each has, and which files of scenarios try it.
+
+/// A capability, or a group of them, that is tested as a whole.
+pub(crate) struct Part {
+    pub(crate) name: &'static str,
+    /// How the paths of its sources begin. A file belongs to the parts that name the most of its
+    /// path, so a domain or a page can be taken out of its crate's part.
+    pub(crate) sources: &'static [&'static str],
+    /// How the paths of its files of scenarios begin, below `tests/`. A file may try several
+    /// parts.
+    pub(crate) scenarios: &'static [&'static str],
+}
+
+/// Every part. Tidy refuses a source or a file of scenarios that is in none.
+#[rustfmt::skip]
+pub(crate) const PARTS: &[Part] = &[
+    Part {
+        name: "node",
+        sources: &[
+            "Cargo.", ".cargo/", "proto/", "state/machine/", "platform/", "gateway/", "node/",
+        ],
+        scenarios: &[
+            "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.", "e2e/hostile.",
+            "e2e/library/upload.", "e2e/limits.", "e2e/live/anywhere.", "e2e/metrics.", "e2e/prefix.",
+            "e2e/privacy.", "e2e/readme.", "e2e/reference.", "e2e/reload.", "e2e/rights.", "e2e/routes.",
+        ],
+    },
+    Part {
+        name: "telemetry",
+        sources: &[
+            "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
+            "cluster/health/", "cluster/admin/src/monitor",
+        ],
+        scenarios: &["e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/traces."],
+    },
+    Part {
+        name: "listeners",
+        sources: &[
+            "platform/tls/", "sfu/turn/", "state/machine/src/certificates/", "gateway/src/listen.",
+            "gateway/src/http2.", "node/src/addresses.", "node/src/public_address.", "node/src/tls.",
+            "node/src/turn.",
+        ],
+        scenarios: &[
+            "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.", "e2e/prefix.",
+            "e2e/public-address.", "e2e/tls.", "e2e/turn.", "solo/transport.",
+        ],
+    },
+    Part {
+        name: "cluster",
+        sources: &[
+            "cluster/", "mesh/", "platform/log/", "proto/src/level.", "state/machine/src/jobs/",
+            "state/machine/src/joins/", "node/src/cli.", "node/src/log.", "chaos/",
+        ],
+        scenarios: &[
+            "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
+            "e2e/guides/regions.", "e2e/health.", "e2e/join.", "e2e/level.", "e2e/operations.",
+            "e2e/storage/backup.", "e2e/upgrade.", "e2e/voters.",
+        ],
+    },
+    Part {
+        name: "storage",
+        sources: &[
+            "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
+            "state/machine/src/blobs/", "state/machine/src/losses.", "state/machine/src/objects/",
+        ],
+        scenarios: &[
+            "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",
+            "e2e/library/storage.", "e2e/library/upload.", "e2e/operations.", "e2e/storage/",
+        ],
+    },
+    Part {
+        name: "forwarding",
+        sources: &["sfu/", "node/src/media.", "loadgen/", "web/src/stats/"],
+        scenarios: &[
+            "e2e/call.", "e2e/data.", "e2e/data-tracks.", "e2e/live/whep.", "e2e/load/", "e2e/media/",
+            "e2e/whip.", "solo/layers.", "solo/liar.", "solo/media/", "solo/span.", "solo/transport.",
+        ],
+    },
+    Part {
+        name: "rooms",
+        sources: &[
+            "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/machine/src/data_blobs/",
+            "state/machine/src/forwarding.", "state/machine/src/notes/", "gateway/src/api/",
+            "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/notes.",
+        ],
+        scenarios: &[
+            "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
+            "e2e/guides/from-livekit.", "e2e/hostile.", "e2e/notes.", "e2e/recover.", "e2e/rights.",
+            "e2e/room.", "e2e/webhooks.", "e2e/whip.", "solo/apps/react.", "solo/failover.", "solo/span.",
+        ],
+    },
+    Part {
+        name: "whip",
+        sources: &["rooms/whip/", "gateway/src/whip/"],
+        scenarios: &["e2e/whip.", "e2e/live/whep.", "e2e/live/whip."],
+    },
+    Part {
+        name: "webhooks",
+        sources: &["rooms/webhooks/", "platform/outbound/", "state/machine/src/outbox/"],
+        scenarios: &["e2e/webhooks.", "e2e/live/sessions.", "e2e/live/tencent.", "e2e/reload."],
+    },
+    Part {
+        name: "agents",
+        sources: &[
+            "rooms/agents/", "state/machine/src/agent", "gateway/src/livekit/agents/",
+            "gateway/src/rest/agents.",
+        ],
+        scenarios: &["e2e/agents/", "e2e/guides/voice-agent.", "solo/apps/agents."],
+    },
+    Part {
+        name: "call history",
+        sources: &[
+            "state/machine/src/call_history/", "rooms/control/src/history/",
+            "gateway/src/rest/call_history.",
+        ],
+        scenarios: &["e2e/call-history.", "solo/class."],
+    },
+    Part {
+        name: "admission",
+        sources: &[
+            "state/machine/src/door", "gateway/src/api/door.", "gateway/src/rest/doors/",
+            "platform/auth/src/invite_link", "node/src/invite.", "web/src/door/",
+        ],
+        scenarios: &["e2e/door", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
+    },
+    Part {
+        name: "whiteboard",
+        sources: &["state/machine/src/board/", "gateway/src/rest/board/", "web/src/board/"],
+        scenarios: &["e2e/board.", "solo/board.", "solo/class."],
+    },
+    Part {
+        name: "call page",
+        sources: &["web/", "gateway/src/web/"],
+        scenarios: &[
+            "e2e/brand.", "e2e/connection-check.", "e2e/door-page.", "e2e/guides/calls-pages.",
+            "e2e/meeting.", "e2e/page.", "e2e/prefix.", "e2e/reference.", "solo/effects.",
+        ],
+    },
+    Part {
+        name: "console",
+        sources: &[
+            "operators/", "state/machine/src/operators/", "state/machine/src/trail/",
+            "node/src/operator.", "web/src/console", "web/src/core/",
+        ],
+        scenarios: &["e2e/console.", "e2e/operators/", "e2e/routes.", "e2e/sms/page.", "solo/library/pages."],
+    },
+    Part {
+        name: "chat",
+        sources: &[
+            "im/", "state/chat/", "proto/src/im", "state/machine/src/chat", "state/machine/src/reports/",
+            "node/src/search_index.",
+        ],
+        scenarios: &[
+            "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",
+            "e2e/sdk/conformance.",
+        ],
+    },
+    Part {
+        name: "chat clients",
+        sources: &["sdk/", "im/schema/", "web/im/", "examples/terminal-chat/"],
+        scenarios: &["e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/sdk/"],
+    },
+    Part {
+        name: "chat page",
+        sources: &["web/im/", "web/src/chat/", "web/src/core/", "web/src/messages/", "web/src/worker/"],
+        scenarios: &["e2e/chat/page.", "e2e/chatpage.", "e2e/files/page.", "e2e/push/browser."],
+    },
+    Part {
+        name: "files",
+        sources: &["im/files/", "state/machine/src/files/", "storage/formats/", "node/src/files."],
+        scenarios: &["e2e/files/"],
+    },
+    Part {
+        name: "push",
+        sources: &["notify/push/", "notify/providers/", "state/machine/src/push/"],
+        scenarios: &["e2e/push/", "e2e/live/card."],
+    },
+    Part {
+        name: "callbacks",
+        sources: &[
+            "notify/callbacks/", "platform/outbound/", "state/machine/src/callbacks/",
+            "im/server/src/review/",
+        ],
+        scenarios: &["e2e/callbacks/", "e2e/live/control."],
+    },
+    Part {
+        name: "sms",
+        sources: &["notify/sms/", "notify/carriers/", "state/machine/src/sms/"],
+        scenarios: &["e2e/sms/"],
+    },
+    Part {
+        name: "streams",
+        sources: &[
+            "live/", "node/src/live/", "gateway/src/sendfile/", "state/machine/src/stream_bans/",
+            "state/machine/src/stream_sessions/",
+        ],
+        scenarios: &[
+            "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
+            "e2e/live/encoders.", "e2e/live/one-stream.", "e2e/live/origin.", "e2e/live/pull.",
+            "e2e/live/rtmps.", "e2e/live/sessions.", "e2e/live/srt.", "e2e/live/stalled.",
+            "e2e/live/tencent.", "e2e/live/transcoding.", "e2e/live/transport-stream.", "e2e/live/whep.",
+            "e2e/live/whip.",
+        ],
+    },
+    Part {
+        name: "audience",
+        sources: &[
+            "live/service/src/viewers/", "state/machine/src/stream_cards/",
+            "state/machine/src/stream_viewers/", "gateway/src/rest/stream_cards.",
+            "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch", "web/src/player/",
+        ],
+        scenarios: &["e2e/live/card.", "e2e/live/watch", "e2e/livechat."],
+    },
+    Part {
+        name: "edges",
+        sources: &[
+            "live/edge/", "live/service/src/edges/", "gateway/src/edge.", "node/src/edge.",
+            "node/src/config/edge.",
+        ],
+        scenarios: &["e2e/live/edges."],
+    },
+    Part {
+        name: "egress",
+        sources: &[
+            "live/mixer/", "live/core/src/mix", "live/core/src/passthrough", "live/core/src/rtp/",
+            "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
+            "state/rooms/src/egress/", "state/machine/src/egress/", "state/machine/src/links/",
+            "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
+            "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
+        ],
+        scenarios: &[
+            "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.", "e2e/live/takeover.",
+            "e2e/live/transcoding.", "solo/egress.", "solo/live/co-hosting.", "solo/live/egress",
+        ],
+    },
+    Part {
+        name: "ingress",
+        sources: &[
+            "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
+            "gateway/src/api/ingress.", "gateway/src/rest/ingress.",
+        ],
+        scenarios: &["e2e/live/ingress"],
+    },
+    Part {
+        name: "recording",
+        sources: &[
+            "live/core/src/record", "live/origin/src/record/", "live/service/src/recording/",
+            "state/machine/src/recordings/", "media/live/src/recorded_assets/",
+        ],
+        scenarios: &["e2e/live/recording", "e2e/library/recordings.", "solo/live/egress-exports."],
+    },
+    Part {
+        name: "stream failover",
+        sources: &[
+            "live/core/src/failover/", "live/origin/src/registry/failover.", "media/live/src/failover/",
+        ],
+        scenarios: &["e2e/live/failover.", "solo/live/failover."],
+    },
+    Part {
+        name: "library",
+        sources: &["media/", "state/machine/src/library/", "node/src/library/"],
+        scenarios: &[
+            "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
+            "e2e/library/catalog.", "e2e/library/fetch.", "e2e/library/mirror.", "e2e/library/s3.",
+            "e2e/library/storage.", "e2e/library/tasks.", "e2e/library/upload.",
+        ],
+    },
+    Part {
+        name: "library playback",
+        sources: &[
+            "media/package/", "media/playback/", "media/renditions/", "media/subtitles/",
+            "web/src/player/", "web/src/embed.",
+        ],
+        scenarios: &[
+            "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",
+            "e2e/library/real-files.", "e2e/library/renditions.", "e2e/library/subtitles.",
+            "e2e/library/tracks.",
+        ],
+    },
+    Part {
+        name: "library tasks",
+        sources: &[
+            "media/inspect/", "media/model/", "media/sandbox/", "media/steps/", "media/tasks/",
+            "state/machine/src/tasks/",
+        ],
+        scenarios: &[
+            "e2e/library/bad-input.", "e2e/library/busy.", "e2e/library/codes.", "e2e/library/enhancement.",
+            "e2e/library/erasing.", "e2e/library/headers.", "e2e/library/inspection.",
+            "e2e/library/newest-ffmpeg.", "e2e/library/picture.", "e2e/library/processing.",
+            "e2e/library/takeover.", "e2e/library/tasks.", "e2e/library/tracks.",
+        ],
+    },
+    Part {
+        name: "library analysis",
+        sources: &[
+            "media/engines/", "media/review/", "media/scenes/", "media/speech/", "media/vision/",
+            "node/src/models/",
+        ],
+        scenarios: &[
+            "e2e/library/captions.", "e2e/library/engines.", "e2e/library/erasing.", "e2e/library/faces.",
+            "e2e/library/language.", "e2e/library/live-analysis.", "e2e/library/local-language.",
+            "e2e/library/review.", "e2e/library/scenes.", "e2e/library/speech-json.",
+        ],
+    },
+    Part {
+        name: "live tasks",
+        sources: &["media/live/", "media/pages/"],
+        scenarios: &[
+            "e2e/library/captions.", "e2e/library/live-", "e2e/library/page-takeover.",
+            "e2e/library/recordings.", "solo/library/pages.",
+        ],
+    },
+    Part {
+        name: "Tencent's APIs",
+        sources: &["media/compat/"],
+        scenarios: &["e2e/guides/from-tencent.", "e2e/library/mps.", "e2e/library/vod.", "e2e/live/tencent."],
+    },
+    Part {
+        name: "packages",
+        sources: &["deploy/", "xtask/src/package/"],
+        scenarios: &["e2e/balancer.", "e2e/monitoring.", "e2e/package."],
+    },
+];
+
+impl Part {
+    /// Whether a file of scenarios tries this part.
+    pub(crate) fn has_scenarios(&self, path: &str) -> bool {
+        let Some(path) = path.strip_prefix("tests/") else { return false };
+        self.scenarios.iter().any(|start| path.starts_with(start))
+    }
+
+    /// How many bytes of a source's path this part names.
+    fn named_bytes(&self, path: &str) -> Option<usize> {
+        self.sources.iter().filter(|start| path.starts_with(*start)).map(|start| start.len()).max()
+    }
+}
+
+/// The parts that a source belongs to.
+pub(crate) fn parts_of<'a>(parts: &'a [Part], path: &str) -> Vec<&'a Part> {
+    let Some(most) = parts.iter().filter_map(|part| part.named_bytes(path)).max() else {
+        return Vec::new();
+    };
+    parts.iter().filter(|part| part.named_bytes(path) == Some(most)).collect()
+}
+
+/// Whether a path is that of a file of scenarios that `test` and `test --changed` may run. The
+/// tests in other folders have steps and commands of their own.
+pub(crate) fn is_scenario_file(path: &str) -> bool {
+    let is_in_folder = ["tests/e2e/", "tests/solo/"].iter().any(|folder| path.starts_with(folder));
+    is_in_folder && path.ends_with(".test.mjs")
+}
