@@ -1,8 +1,12 @@
 //! Whole nodes in the test's process, on a paused clock.
 //!
 //! [`simulate`] gives a test a [`World`] in which to start nodes. Time passes only while every task
-//! waits, and then at once to the next timer. So a request takes next to no time, and [`pass`] takes only
-//! as long as the timers on the way have work to do. [`skip`] is for days.
+//! waits, and then at once to the next timer. So a request takes next to no time, [`pass`] takes
+//! only as long as the timers on the way have work to do, and [`skip`] jumps over days.
+//!
+//! What cannot be tested here: media threads, live streams and the search indexer keep the
+//! machine's time; no node is killed; and connections arrive as on the HTTPS port, so
+//! `behind_proxy` has no effect on them.
 //!
 //! Codemap: `world` the runtime, its log and its metrics; `node` one node; `client` HTTP requests;
 //! `chat` the chat socket; `signalling` a room's socket and the server API; `stand_in` the servers
