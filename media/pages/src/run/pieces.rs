@@ -71,12 +71,22 @@ impl PieceWriter {
         });
     }
 
+    /// Where this attempt's first piece goes. Pieces play in the order of their positions, and an
+    /// attempt that died may have stored some after it last saved how much it had recorded.
+    async fn first_position(&self) -> Duration {
+        // Without the asset, storing the first piece reports why.
+        let Ok(asset) = self.library.record(&self.asset).await else { return self.begins };
+        let last = asset.originals().filter_map(|piece| piece.file.at).last();
+        last.map_or(self.begins, |last| self.begins.max(last.duration() + Duration::from_millis(1)))
+    }
+
     async fn write(
         &self,
         mut steps: mpsc::Receiver<Step>,
         finished: mpsc::Sender<Piece>,
     ) -> Result<(), Fault> {
-        let (mut open, mut at) = (None, self.begins);
+        let mut at = self.first_position().await;
+        let mut open = None;
         while let Some(step) = steps.recv().await {
             let path = self.workspace.path(format!("{}.mp4", at.as_millis()));
             match (step, &mut open) {
