@@ -6,14 +6,14 @@ import { createReadStream, mkdirSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 
-import { EAGER, LibraryClient, ffmpeg, run, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, run, scratch } from "../../harness/library.mjs";
 import { StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { MpsClient } from "./kit/mps.mjs";
 
 const config = `[[library.sources.folders]]\nname = "films"\npath = "${scratch}"\n`;
-const shared = stage({ node: { env: EAGER, config } });
+const shared = stage({ node: { env: { ...EAGER, ...LOCAL_URLS }, config } });
 const parameters = { onlyListed: true, checks: [{ name: "QRCode" }, { name: "BarCode" }] };
 const request = { input: { object: { location: "films", path: "codes.flv" } }, output: { export: { location: "films", path: "/reports/" } }, steps: [{ kind: "inspect", parameters }] };
 
