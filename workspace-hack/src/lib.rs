@@ -2,4 +2,5 @@
 //!
 //! Cargo compiles a library with the features that the chosen packages ask for, so each choice of
 //! packages would compile it again. This crate asks for all features that any of them uses, and
-//! every crate has it as a dev-dependency. Releases and the SDKs are therefore built without it.
+//! every crate has it as a dev-dependency. Tests, examples and `cargo bench` get it; the programs
+//! and the SDKs do not.

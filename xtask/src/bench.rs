@@ -95,7 +95,12 @@ struct Live {
 /// Measures.
 pub(crate) fn bench(what: What, is_release: bool, args: &[String]) -> Result<()> {
     let profile = if is_release { Profile::Release } else { Profile::Tune };
-    say(&format!("{}; profile {}", machine(), profile.name()));
+    let compiled = match what {
+        // It measures in virtual time, whatever the profile.
+        What::Media => Profile::Dev,
+        _ => profile,
+    };
+    say(&format!("{}; profile {}", machine(), compiled.name()));
     match what {
         What::Sfu => sfu(profile, args),
         What::Peers => peers(profile, args),
@@ -206,8 +211,14 @@ fn clients(profile: Profile, args: &[String]) -> Result<()> {
     needs::packages(For::Test)?;
     needs::npm_packages("tests")?;
     let stoa = programs(profile, &[])?;
-    let adapter = ["--package", "sdk-client", "--example", "conformance_adapter"];
-    let release = package::build_library(&adapter)?;
+
+    // The example brings the features of tests, so `package` must not find this library.
+    let clients = std::path::absolute(target())?.join("bench-clients");
+    let mut build = Profile::Release.cargo("build");
+    build.args(["sdk-ffi", "sdk-bindgen", "sdk-client"].map(|name| format!("--package={name}")));
+    build.args(["--lib", "--bins", "--example=conformance_adapter", "--target-dir"]).arg(&clients);
+    run(&mut build)?;
+    let release = clients.join(Profile::Release.folder());
     package::prepare_adapters(&release)?;
 
     let mut bench = npm("tests", &["run", "--silent", "bench:clients", "--"]);

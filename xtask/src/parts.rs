@@ -4,7 +4,8 @@
 pub(crate) struct Part {
     pub(crate) name: &'static str,
     /// How the paths of its sources begin. A file belongs to the parts that name the most of its
-    /// path, so a domain or a page can be taken out of its crate's part.
+    /// path, so a domain or a page can be taken out of its crate's part. What several parts share,
+    /// each of them names.
     pub(crate) sources: &'static [&'static str],
     /// How the paths of its files of scenarios begin, below `tests/`. A file may try several
     /// parts.
@@ -103,7 +104,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "agents",
         sources: &[
             "rooms/agents/", "state/machine/src/agent", "gateway/src/livekit/agents/",
-            "gateway/src/rest/agents.",
+            "gateway/src/rest/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
         ],
         scenarios: &["e2e/agents/", "e2e/guides/voice-agent.", "solo/apps/agents."],
     },
@@ -130,7 +131,10 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "call page",
-        sources: &["web/", "gateway/src/web/"],
+        sources: &[
+            "web/", "gateway/src/web/", "web/src/core/", "web/src/style/", "web/src/words/",
+            "web/src/chat/",
+        ],
         scenarios: &[
             "e2e/brand.", "e2e/connection-check.", "e2e/door-page.", "e2e/guides/calls-pages.",
             "e2e/meeting.", "e2e/page.", "e2e/prefix.", "e2e/reference.", "solo/effects.",
@@ -140,15 +144,16 @@ pub(crate) const PARTS: &[Part] = &[
         name: "console",
         sources: &[
             "operators/", "state/machine/src/operators/", "state/machine/src/trail/",
-            "node/src/operator.", "web/src/console", "web/src/core/",
+            "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
+            "web/src/words/",
         ],
         scenarios: &["e2e/console.", "e2e/operators/", "e2e/routes.", "e2e/sms/page.", "solo/library/pages."],
     },
     Part {
         name: "chat",
         sources: &[
-            "im/", "state/chat/", "proto/src/im", "state/machine/src/chat", "state/machine/src/reports/",
-            "node/src/search_index.",
+            "im/", "state/chat/", "proto/src/im", "state/machine/src/chat",
+            "state/machine/src/reports/", "node/src/search_index.", "im/schema/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",
@@ -162,17 +167,25 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "chat page",
-        sources: &["web/im/", "web/src/chat/", "web/src/core/", "web/src/messages/", "web/src/worker/"],
+        sources: &[
+            "web/im/", "web/src/chat/", "web/src/core/", "web/src/messages/", "web/src/worker/",
+            "web/src/style/", "web/src/words/",
+        ],
         scenarios: &["e2e/chat/page.", "e2e/chatpage.", "e2e/files/page.", "e2e/push/browser."],
     },
     Part {
         name: "files",
-        sources: &["im/files/", "state/machine/src/files/", "storage/formats/", "node/src/files."],
+        sources: &[
+            "im/files/", "state/machine/src/files/", "storage/formats/", "node/src/files.",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+        ],
         scenarios: &["e2e/files/"],
     },
     Part {
         name: "push",
-        sources: &["notify/push/", "notify/providers/", "state/machine/src/push/"],
+        sources: &[
+            "notify/push/", "notify/providers/", "state/machine/src/push/", "platform/outbound/",
+        ],
         scenarios: &["e2e/push/", "e2e/live/card."],
     },
     Part {
@@ -185,14 +198,17 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "sms",
-        sources: &["notify/sms/", "notify/carriers/", "state/machine/src/sms/"],
+        sources: &[
+            "notify/sms/", "notify/carriers/", "state/machine/src/sms/", "platform/outbound/",
+        ],
         scenarios: &["e2e/sms/"],
     },
     Part {
         name: "streams",
         sources: &[
             "live/", "node/src/live/", "gateway/src/sendfile/", "state/machine/src/stream_bans/",
-            "state/machine/src/stream_sessions/",
+            "state/machine/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
+            "live/service/src/live_to_rtp/",
         ],
         scenarios: &[
             "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
@@ -207,7 +223,8 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/service/src/viewers/", "state/machine/src/stream_cards/",
             "state/machine/src/stream_viewers/", "gateway/src/rest/stream_cards.",
-            "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch", "web/src/player/",
+            "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch",
+            "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
         ],
         scenarios: &["e2e/live/card.", "e2e/live/watch", "e2e/livechat."],
     },
@@ -215,7 +232,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "edges",
         sources: &[
             "live/edge/", "live/service/src/edges/", "gateway/src/edge.", "node/src/edge.",
-            "node/src/config/edge.",
+            "node/src/config/edge.", "platform/outbound/",
         ],
         scenarios: &["e2e/live/edges."],
     },
@@ -227,6 +244,8 @@ pub(crate) const PARTS: &[Part] = &[
             "state/rooms/src/egress/", "state/machine/src/egress/", "state/machine/src/links/",
             "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
             "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
+            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
+            "gateway/src/livekit/twirp/egress",
         ],
         scenarios: &[
             "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.", "e2e/live/takeover.",
@@ -237,7 +256,9 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
-            "gateway/src/api/ingress.", "gateway/src/rest/ingress.",
+            "gateway/src/api/ingress.", "gateway/src/rest/ingress.", "live/mixer/",
+            "live/core/src/rtp/", "live/service/src/live_to_rtp/",
+            "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
         ],
         scenarios: &["e2e/live/ingress"],
     },
@@ -246,6 +267,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/core/src/record", "live/origin/src/record/", "live/service/src/recording/",
             "state/machine/src/recordings/", "media/live/src/recorded_assets/",
+            "gateway/src/livekit/twirp/egress",
         ],
         scenarios: &["e2e/live/recording", "e2e/library/recordings.", "solo/live/egress-exports."],
     },
@@ -258,7 +280,10 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "library",
-        sources: &["media/", "state/machine/src/library/", "node/src/library/"],
+        sources: &[
+            "media/", "state/machine/src/library/", "node/src/library/", "platform/outbound/",
+            "storage/formats/",
+        ],
         scenarios: &[
             "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
             "e2e/library/catalog.", "e2e/library/fetch.", "e2e/library/mirror.", "e2e/library/s3.",
@@ -269,7 +294,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "library playback",
         sources: &[
             "media/package/", "media/playback/", "media/renditions/", "media/subtitles/",
-            "web/src/player/", "web/src/embed.",
+            "web/src/player/", "web/src/embed.", "storage/formats/",
         ],
         scenarios: &[
             "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",

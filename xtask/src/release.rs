@@ -59,8 +59,7 @@ pub(crate) fn release() -> Result<()> {
 
     fs::create_dir_all(at(OUT)).with_context(|| format!("cannot make {OUT}"))?;
     for (_, program) in PROGRAMS {
-        // Names of functions stay, lines of sources go: a panic tells its own, and they are four
-        // fifths of the file.
+        // Names of functions stay. The line tables of the standard library go.
         let mut strip = tool("llvm-strip");
         strip.args(["--strip-debug", "-o"]).arg(at(OUT).join(program));
         run(strip.arg(programs.join(program)))?;

@@ -12,24 +12,18 @@ use crate::{
 const WORKSPACE_FILES: &[&str] = &["Cargo.toml", "Cargo.lock", "clippy.toml", ".cargo/"];
 /// The bundler's output. Its sources in `web/` say which parts have changed.
 const BUILT_PAGES: &str = "gateway/pages/";
-/// What can change stored data or an interface that a release has promised.
-const RELEASED_SOURCES: &[&str] = &[
-    "cluster/",
-    "im/schema/",
-    "node/src/",
-    "platform/metrics/",
-    "proto/",
-    "sdk/",
-    "state/",
-    "storage/",
-    "tests/released/",
-    "web/im/",
-];
-/// The steps of `--all` that `--changed` only recommends, and what they try.
-const LONG_STEPS: &[(&str, &[&str])] = &[
-    ("deploy", &["deploy/", "tests/deploy/", "xtask/src/package/"]),
-    ("models", &["media/engines/", "tests/models/"]),
-    ("upgrade", &["proto/src/level.rs", "cluster/raft/src/upgrade/", "tests/released/upgrade."]),
+/// What the checks of released versions read, beside the program's own sources.
+const RELEASED_INPUTS: &[&str] = &["Cargo.lock", "docs/reference/", "tests/released/", "web/im/"];
+/// The runs that `--changed` only recommends, and the files that they try.
+const LONG_RUNS: &[(&str, &[&str])] = &[
+    // A new version of a library or a client can break any part.
+    ("a whole run", &["Cargo.lock", "tests/package-lock.json", "tests/requirements.txt"]),
+    ("the step deploy", &["deploy/", "tests/deploy/", "xtask/src/package/"]),
+    ("the step models", &["media/engines/", "tests/models/"]),
+    (
+        "the step upgrade",
+        &["proto/src/level.rs", "cluster/raft/src/upgrade/", "tests/released/upgrade."],
+    ),
 ];
 /// How many files a reason names.
 const EXAMPLES_MAX: usize = 3;
@@ -51,7 +45,7 @@ pub(crate) struct Selection {
     pub(crate) scenario_files: BTreeSet<String>,
     /// The steps that run only for certain files.
     steps: Reasons,
-    recommended_steps: Reasons,
+    recommended_runs: Reasons,
     /// The changed files that only tidy and the linters look at.
     untested: Vec<String>,
 }
@@ -69,7 +63,7 @@ impl Selection {
             let choices = [
                 selection.add_crates(path, graph),
                 selection.add_scenarios(path, parts, graph, files),
-                selection.add_steps(path),
+                selection.add_steps(path, parts, graph),
             ];
             if !choices.contains(&true) {
                 selection.untested.push(path.clone());
@@ -113,7 +107,7 @@ impl Selection {
             });
         }
         lines.extend(explained("the step", &self.steps));
-        lines.extend(explained("not run, but advisable: the step", &self.recommended_steps));
+        lines.extend(explained("not run, but advisable:", &self.recommended_runs));
         if !self.untested.is_empty() {
             lines.push(format!("only tidy and the linters, for {}", examples(&self.untested)));
         }
@@ -171,10 +165,10 @@ impl Selection {
         true
     }
 
-    fn add_steps(&mut self, path: &str) -> bool {
-        for (step, sources) in LONG_STEPS {
+    fn add_steps(&mut self, path: &str, parts: &[Part], graph: &Graph) -> bool {
+        for (run, sources) in LONG_RUNS {
             if starts_with_any(path, sources) {
-                note(&mut self.recommended_steps, step, path);
+                note(&mut self.recommended_runs, run, path);
             }
         }
 
@@ -182,7 +176,12 @@ impl Selection {
         if is_web {
             note(&mut self.steps, "web", path);
         }
-        let is_released = starts_with_any(path, RELEASED_SOURCES) && !is_rust_test(path);
+
+        let is_source =
+            graph.member_with(path).is_some_and(|(_, folder)| !is_test_of(folder, path))
+                && !path.starts_with(BUILT_PAGES)
+                && !parts_of(parts, path).is_empty();
+        let is_released = is_source || starts_with_any(path, RELEASED_INPUTS);
         if is_released {
             note(&mut self.steps, "released", path);
         }
@@ -193,11 +192,9 @@ impl Selection {
 /// Whether a file of the crate in `folder` is compiled only for that crate's tests or benchmarks.
 fn is_test_of(folder: &str, path: &str) -> bool {
     let within = path.strip_prefix(folder).unwrap_or(path);
-    starts_with_any(within, &["/tests/", "/benches/"]) || is_rust_test(within)
-}
-
-fn is_rust_test(path: &str) -> bool {
-    path.ends_with("/tests.rs") || (path.ends_with(".rs") && path.contains("/tests/"))
+    let is_unit_test =
+        within.ends_with("/tests.rs") || (within.ends_with(".rs") && within.contains("/tests/"));
+    is_unit_test || starts_with_any(within, &["/tests/", "/benches/"])
 }
 
 fn starts_with_any(path: &str, starts: &[&str]) -> bool {

@@ -96,10 +96,11 @@ fn steps_run_for_the_files_that_they_check() {
         let selection = select(&[path]);
         ["features", "web", "released"].map(|step| selection.has_step(step))
     };
-    assert_eq!(steps("sms/Cargo.toml"), [true, false, false]);
+    assert_eq!(steps("sms/Cargo.toml"), [true, false, true]);
     assert_eq!(steps("web/src/main.ts"), [false, true, false]);
     assert_eq!(steps("state/src/lib.rs"), [false, false, true]);
-    assert_eq!(steps("sms/src/lib.rs"), [false, false, false]);
+    assert_eq!(steps("sms/src/tests.rs"), [false, false, false]);
+    assert_eq!(steps("tool/src/main.rs"), [false, false, false]);
 }
 
 #[test]

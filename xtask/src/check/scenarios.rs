@@ -20,6 +20,9 @@ const BUSY_FOLDERS: [&str; 4] =
     ["tests/e2e/library/", "tests/e2e/live/", "tests/e2e/load/", "tests/e2e/sdk/"];
 /// The words by which a file in another folder shows that it does.
 const BUSY_WORDS: [&str; 6] = ["chromium", "firefox", "Browser", "ffmpeg", "python", "Crowd"];
+/// The words of the lines with which node closes a file.
+const COUNTS: [&str; 8] =
+    ["tests", "suites", "pass", "fail", "cancelled", "skipped", "todo", "duration_ms"];
 
 /// How much of [`CAPACITY`] a file takes.
 fn weight(path: &str, text: &str) -> usize {
@@ -85,7 +88,8 @@ fn show(path: &str, run: &QuietRun, results: &mut Results) {
     for line in [title.as_str()].into_iter().chain(run.printed.lines()) {
         results.read(line);
         // The summary adds the counts up.
-        if !line.starts_with("ℹ ") {
+        let first_word = line.strip_prefix("ℹ ").and_then(|note| note.split(' ').next());
+        if !first_word.is_some_and(|word| COUNTS.contains(&word)) {
             say(line);
         }
     }

@@ -197,7 +197,7 @@ fn run_folder(folder: &str, scope: &Scope, results: &mut Results) -> Result<()> 
 }
 
 fn clippy(scope: &Scope) -> Command {
-    let mut clippy = cargo(&["clippy", "--locked", "--all-targets"]);
+    let mut clippy = cargo(&["clippy", "--locked", "--all-targets", "--keep-going"]);
     clippy.args(scope.packages()).args(["--", "-Dwarnings"]);
     clippy
 }
@@ -254,6 +254,8 @@ fn thorough(results: &mut Results) -> Result<()> {
 
     let mut replay = cargo(&["test", "--locked", "--package=fuzz", "--test=replay"]);
     let replayed = results.run(replay.env("FUZZ_MUTATIONS", "3000"));
+    let mut floods = cargo(&["test", "--locked", "--package=stoa", "--test=it", "::cluster::"]);
+    let flooded = results.run(floods.env("THOROUGH", "1"));
     let scripted = ["extended", "thorough", "spread", "sizes"].map(|name| script(results, name));
-    [replayed].into_iter().chain(scripted).collect()
+    [replayed, flooded].into_iter().chain(scripted).collect()
 }

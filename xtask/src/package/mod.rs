@@ -25,8 +25,11 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
-use self::staging::{PROGRAMS, Staging, VERSION};
-pub(crate) use self::{adapters::prepare_adapters, sdk::build_library};
+pub(crate) use self::adapters::prepare_adapters;
+use self::{
+    sdk::build_library,
+    staging::{PROGRAMS, Staging, VERSION},
+};
 use crate::{
     release,
     run::{at, command, output, say, target},
@@ -138,7 +141,7 @@ fn sdk_files(staging: &Staging, options: &Options) -> Result<Vec<String>> {
     if options.wants_any(&[Format::Wheel, Format::Jar, Format::Swift]) {
         let folder = match &options.library {
             Some(folder) => absolute(folder)?,
-            None => build_library(&[])?,
+            None => build_library()?,
         };
         sdk::generate(staging, &folder)?;
     }

@@ -26,13 +26,12 @@ pub(super) const PYTHON: &str = "sdk/python/.venv/bin/python3";
 /// A short run of the Kotlin compiler does not repay the JVM's optimising compiler.
 const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
-/// Builds the library and its generator for production, with `more` arguments for cargo; returns
-/// their folder.
-pub(crate) fn build_library(more: &[&str]) -> Result<PathBuf> {
+/// Builds the library and its generator for production; returns their folder.
+pub(super) fn build_library() -> Result<PathBuf> {
     needs::packages(For::Sdk)?;
 
     let packages = ["--package", "sdk-ffi", "--package", BINDGEN, "--lib", "--bins"];
-    run(cargo(&["build", "--locked", "--release"]).args(packages).args(more))?;
+    run(cargo(&["build", "--locked", "--release"]).args(packages))?;
     Ok(target().join("release"))
 }
 

@@ -145,8 +145,8 @@ fn arrays_are_read_from_toml_that_spreads_them_over_lines() {
 #[test]
 fn metadata_is_read_with_the_kinds_of_its_edges() {
     let json = r#"{"packages":[
-        {"id":"a","name":"rooms","license":"MIT","manifest_path":"/members/rooms/Cargo.toml","targets":[{"src_path":"/members/rooms/src/lib.rs"}]},
-        {"id":"b","name":"tokio","license":null,"manifest_path":"/elsewhere/Cargo.toml","targets":[{"src_path":"/elsewhere/lib.rs"}]}],
+        {"id":"a","name":"rooms","license":"MIT","manifest_path":"/members/rooms/Cargo.toml","targets":[{"src_path":"/members/rooms/src/lib.rs","test":true}]},
+        {"id":"b","name":"tokio","license":null,"manifest_path":"/elsewhere/Cargo.toml","targets":[{"src_path":"/elsewhere/lib.rs","test":true}]}],
         "resolve":{"nodes":[{"id":"a","deps":[{"pkg":"b","dep_kinds":[{"kind":"dev"}]}]},{"id":"b","deps":[]}]},
         "workspace_members":["a"]}"#;
     let metadata = serde_json::from_str(json).expect("metadata");
