@@ -90,7 +90,7 @@ scenario("three nodes place one order although the orderer is killed halfway, an
 
   const certificates = join(cluster.dir, "certificates");
   await stoa("cluster", "init", "--out", certificates, "--nodes", "4");
-  const config = `[cluster]\nnode = 4\njoin = true\ncertificates = "${certificates}/node-4"\n`;
+  const config = `bind = "127.0.0.1"\n[cluster]\nnode = 4\njoin = true\ncertificates = "${certificates}/node-4"\n`;
   cluster.nodes.set(4, await StoaNode.start({ ready: false, config, env: { ...orderer.env, ...(await pebble.environment()) } }));
   await cluster.add(4);
   await served(cluster.all, pebble, first);

@@ -11,7 +11,7 @@ import { backendToken, Chatter, logIn, ok, rest, signUp } from "../harness/chat.
 import { Cluster, stoa } from "../harness/cluster.mjs";
 import { EDGE_KEY, startEdge } from "../harness/edge.mjs";
 import { film, LibraryClient } from "../harness/library.mjs";
-import { KEY, SECRET, StoaNode } from "../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET, StoaNode, WEAK_KEY } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { push } from "./live/kit/stream.mjs";
 import { until, within } from "../harness/wait.mjs";
@@ -21,7 +21,7 @@ const PHONE = { width: 360, height: 740 };
 let cluster;
 
 before(async () => {
-  const env = { STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true", STOA_LIVE__EDGE_KEYS: EDGE_KEY };
+  const env = { ...WEAK_KEY, ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true", STOA_LIVE__EDGE_KEYS: EDGE_KEY };
   cluster = await Cluster.start(3, () => ({ env }));
 });
 after(() => cluster?.close());

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { chatToken, enroll, ok, rest } from "../harness/chat.mjs";
 import { Cluster } from "../harness/cluster.mjs";
 import { upload } from "../harness/files.mjs";
-import { StoaNode } from "../harness/node.mjs";
+import { StoaNode, WEAK_KEY } from "../harness/node.mjs";
 import { extended, scenario } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
@@ -39,7 +39,7 @@ async function startNode(later, options) {
 const above = ({ at, figures }, name) => at.filter((_, index) => figures[name][index] > 0);
 
 scenario("every node tells of a stopped node, its files and a lost majority, and figures outlast a kill", {}, async ({ later }) => {
-  const cluster = later(await Cluster.start(3));
+  const cluster = later(await Cluster.start(3, () => ({ env: WEAK_KEY })));
   const [first, second, third] = cluster.all;
   await enroll(first, ["teacher"]);
   await upload(third, chatToken({ sub: "teacher" }), "minutes", "minutes.txt");

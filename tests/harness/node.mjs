@@ -21,6 +21,10 @@ export const KEY = "APIq7Lw2Zk9Xm4T";
 export const SECRET = "5f0c9a7e3b1d48c6a2e94f70d8b35c1e6a49f2d07b8e3c51";
 /** The environment in which a node or a command has that key. */
 export const WITH_KEY = { STOA_KEYS: `${KEY}: ${SECRET}` };
+/** The key that `--dev` adds, with which the manual's examples sign. */
+export const DEV_KEY = ["devkey", "secret"];
+/** For a node's environment: a second key, of whose secret the node warns. */
+export const WEAK_KEY = { STOA_KEYS: `${WITH_KEY.STOA_KEYS}\nweak: secret` };
 /** The environment of a program whose LiveKit SDK is to find that key. */
 export const SDK_ENV = { ...process.env, LIVEKIT_API_KEY: KEY, LIVEKIT_API_SECRET: SECRET };
 /** For a node's environment: streams are published and played without a signature. */

@@ -10,8 +10,8 @@ export async function joinToken(room, identity, grants = {}, options = {}) {
 }
 
 /** The path of one person's link to a call, as `stoa invite` makes it. `query` adds options, such as `&join=1`. */
-export async function callPath(room, name, query = "") {
-  return `/?room=${room}&name=${name}${query}#token=${await joinToken(room, name, { canUpdateOwnMetadata: true })}`;
+export async function callPath(room, name, query = "", grants = {}) {
+  return `/?room=${room}&name=${name}${query}#token=${await joinToken(room, name, { canUpdateOwnMetadata: true, ...grants })}`;
 }
 
 /** A token with exactly these grants. */

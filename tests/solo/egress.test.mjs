@@ -8,13 +8,14 @@ import { isLive } from "../e2e/live/kit/stream.mjs";
 import { Viewer } from "../e2e/live/kit/viewer.mjs";
 import { plays, visitor } from "../e2e/live/kit/visitor.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { callPath } from "../harness/token.mjs";
 import { grows, until } from "../harness/wait.mjs";
 
 const shared = stage({ node: { env: { STOA_LIVE__PLAY__OPEN: "true" } }, chromium: true });
 const visit = (...args) => visitor(shared, ...args);
 
 extended("a room goes live from its page, and a viewer asks to join, is let in, is in the video, and leaves again", shared, async ({ room, later }) => {
-  const call = (name) => visit(`/?room=${room}&name=${name}&join=1`, later, { identity: name });
+  const call = async (name) => visit(await callPath(room, name, "&join=1", { roomAdmin: true }), later, { identity: name });
   const [ana, ben] = [await call("Ana"), await call("Ben")];
   for (const one of [ana, ben]) await until("both to see each other", async () => (await one.pictures()).length === 2);
   await ana.press("Go live");

@@ -1,10 +1,11 @@
 //! The simulation itself: what all other tests here rely on.
 
+use jsonwebtoken::{EncodingKey, Header};
 use serde_json::json;
 
 use crate::harness::{
-    Answer, ChatSocket, DAY, SECOND, StandIn, now_ms, pass, private_conversation, sign, simulate,
-    skip, until,
+    Answer, ChatSocket, DAY, SECOND, StandIn, now_ms, pass, private_conversation, simulate, skip,
+    until,
 };
 
 #[test]
@@ -34,7 +35,9 @@ fn two_users_chat_and_a_day_passes_for_their_messages_and_tokens() {
 fn a_node_has_no_development_key_and_no_open_sign_up() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
-        let developer = sign(json!({ "iss": "devkey", "nodeAdmin": true }));
+        let claims = json!({ "iss": "devkey", "nodeAdmin": true, "exp": now_ms() / 1_000 + 600 });
+        let secret = EncodingKey::from_secret(b"secret");
+        let developer = jsonwebtoken::encode(&Header::default(), &claims, &secret).unwrap();
         assert_eq!(node.anonymous().with_token(&developer).get("/v1/nodes").await.status, 401);
 
         let account = json!({ "user": "ada", "password": "password of ada" });

@@ -13,7 +13,8 @@ import { ROOT, STOA } from "../../harness/node.mjs";
 import { PYTHON } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 
-const shared = stage({ node: { config: "chat.sign_up = true\n[chat.limits]\nbackend_per_second = 100000\n" } });
+// Only the development carrier lets the routes of SMS answer without an account at a real one.
+const shared = stage({ node: { dev: true, config: "[chat.limits]\nbackend_per_second = 100000\n" } });
 const ECHO = process.env.ECHO_SERVER ?? join(dirname(STOA), "examples/echo");
 /** How long schemathesis may search. */
 const SEARCH_S = Number(process.env.SEARCH_S ?? 120);

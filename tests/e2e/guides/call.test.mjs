@@ -7,7 +7,7 @@ import { RoomServiceClient, TokenVerifier } from "livekit-server-sdk";
 
 import { installExample, serveInShell } from "../../harness/example.mjs";
 import { assertQuotedFrom, codeBlocks, shell } from "../../harness/guide.mjs";
-import { KEY, SECRET } from "../../harness/node.mjs";
+import { DEV_KEY, KEY, SECRET } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { grows, until } from "../../harness/wait.mjs";
 
@@ -71,7 +71,7 @@ scenario("two pages of the example see each other, mute, leave and join again", 
   const origin = await startExample(start, later);
 
   const answer = JSON.parse(await shell(fetchToken.replace("http://127.0.0.1:3000", origin), node));
-  const claims = await new TokenVerifier(KEY, SECRET).verify(answer.token);
+  const claims = await new TokenVerifier(...DEV_KEY).verify(answer.token);
   assert.equal(answer.url, node.ws);
   assert.equal(claims.name, "Ada");
   assert.deepEqual(claims.video, { roomJoin: true, room: "standup" });

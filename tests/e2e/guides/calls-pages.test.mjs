@@ -6,7 +6,7 @@ import { RoomServiceClient, TokenVerifier, TrackSource } from "livekit-server-sd
 
 import { runModule, saveModule, serveInShell } from "../../harness/example.mjs";
 import { codeBlocks, forNode, shell } from "../../harness/guide.mjs";
-import { KEY, SECRET, StoaNode } from "../../harness/node.mjs";
+import { DEV_KEY, KEY, SECRET, StoaNode } from "../../harness/node.mjs";
 import { freeBase } from "../../harness/ports.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { adminToken, joinToken } from "../../harness/token.mjs";
@@ -50,7 +50,7 @@ scenario("rooms.md: tokens, data messages, notes and moderation", shared, async 
   const ben = later(await chromium.join(node, ROOM, "ben", { token: benToken }));
   await assert.rejects(ben.publish("microphone"));
 
-  const verifier = new TokenVerifier(KEY, SECRET);
+  const verifier = new TokenVerifier(...DEV_KEY);
   assert.deepEqual((await verifier.verify(cleoToken)).video.canPublishSources, ["microphone"]);
   assert.ok((await verifier.verify((await shell(signToken, node)).trim())).video.roomAdmin);
 

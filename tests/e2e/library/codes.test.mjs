@@ -89,7 +89,7 @@ extended("a node without the reader names the package", {}, async ({ later }) =>
   const PATH = join(scratch, "bin");
   mkdirSync(PATH);
   for (const program of ["ffmpeg", "ffprobe"]) symlinkSync((await run("which", [program])).stdout.trim(), join(PATH, program));
-  const node = await StoaNode.start({ env: { ...EAGER, PATH }, config });
+  const node = await StoaNode.start({ env: { ...EAGER, ...LOCAL_URLS, PATH }, config });
   later({ close: () => node.stop() });
   const client = new LibraryClient(node);
   for (const { fault } of [(await client.task(request)).steps[0], await inspectLive(client, await streamUrl(later))]) {

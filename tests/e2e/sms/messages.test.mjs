@@ -5,7 +5,7 @@ import { after } from "node:test";
 
 import { Backend, configure } from "../../harness/callbacks.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
-import { SMS_SECRET, admin, approve, attempt, messagesTo, reaches, smsSection } from "../../harness/sms.mjs";
+import { SMS_SECRET, admin, approve, attempt, messagesTo, reaches, send, smsSection } from "../../harness/sms.mjs";
 import { startSmsc } from "../../harness/sms/smsc.mjs";
 import { until } from "../../harness/wait.mjs";
 
@@ -63,4 +63,17 @@ scenario("a reload moves traffic to the carriers that remain", shared, async () 
   await until("the removed carrier to be unbound", () => cheap.boundCount === 0);
   await admin(node, "POST", "/sms/test", { to: "+4915110000008", text: "Hello" });
   assert.equal((await dear.textTo("+4915110000008")).text, "Hello");
+});
+
+scenario("a scheduled text leaves once, at its time, after kill -9", shared, async () => {
+  const { node } = shared;
+  const to = "+4915110000006";
+  await approve(node, "reminder", { kind: "notice", text: "Your parcel arrives today." });
+  const at = Date.now() + 4_000;
+  const id = await send(node, to, "reminder", { at });
+  await node.killAndStartAgain();
+
+  const { attempts } = await reaches(node, id, "delivered");
+  assert.ok(Number(attempts[0].claimedAt) >= at);
+  assert.equal(cheap.textsTo(to).length + dear.textsTo(to).length, 1);
 });

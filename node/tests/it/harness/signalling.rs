@@ -128,13 +128,6 @@ impl SignalSocket {
         until(&what, async || self.all(kind).into_iter().find(&test)).await
     }
 
-    /// Waits until the node answers a ping, and so has read all that was sent before.
-    pub(crate) async fn ping(&self) {
-        let stamp = (self.received.lock().responses.len() + 1).to_string();
-        self.say(json!({ "pingReq": { "timestamp": stamp } }));
-        self.told("pongResp", |pong| pong["lastPingTimestamp"] == stamp).await;
-    }
-
     /// Says good-bye with a reason such as `CLIENT_INITIATED`, and waits for the session's end.
     pub(crate) async fn leave(&self, reason: &str) {
         self.say(json!({ "leave": { "reason": reason } }));

@@ -20,9 +20,8 @@ async fn agent_names(node: &Node, room: &str) -> Vec<String> {
 
 /// The claims of a token that must be signed with the API key's secret.
 fn verified(token: &str) -> Value {
-    let mut signature_only = Validation::default();
     // The library reads the machine's clock.
-    signature_only.validate_exp = false;
+    let signature_only = Validation { validate_exp: false, ..Validation::default() };
     let key = DecodingKey::from_secret(API_SECRET.as_bytes());
     jsonwebtoken::decode(token, &key, &signature_only).unwrap().claims
 }
