@@ -1,4 +1,4 @@
-//! The events that a back end is told, their gaps, and addresses that pause or leave.
+//! The events that a back end gets, their gaps, and addresses that pause or leave.
 
 use serde_json::{Value, json};
 

@@ -34,7 +34,7 @@ async fn upload(user: &Client, name: &str, bytes: &'static str) -> (String, Resp
     (path.rsplit('/').next().unwrap().to_owned(), write.await)
 }
 
-/// The first event of a kind that the back end is told.
+/// The first event of a kind that the back end gets.
 async fn event(backend: &StandIn, kind: &str) -> Value {
     until(kind, async || {
         let calls = backend.calls();

@@ -9,7 +9,7 @@ use crate::{
 
 const KINDS: [&str; 7] = ["message", "edit", "group", "friend", "account", "file", "live_message"];
 
-/// What a client is told when [`moderate`] refuses.
+/// What a client gets when [`moderate`] refuses.
 pub(super) const NO_ADVERTISING: &str = "E42: no advertising";
 
 /// Refuses what has "spam" in it, and replaces "darn" in every field.

@@ -103,7 +103,7 @@ fn a_back_end_sends_a_message_once_for_one_key_and_reads_the_history_in_both_dir
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let backend = node.backend();
-        let [ada, bob, stranger] = node.enroll(["ada", "bob", "stranger"]).await;
+        let [ada, bob, outsider] = node.enroll(["ada", "bob", "outsider"]).await;
         let club = json!({ "id": "club", "kind": "GROUP_KIND_PUBLIC", "members": ["bob"] });
         ada.post("/v1/groups", club).ok().await;
         let listener = ChatSocket::connect(&bob, "phone").await;
@@ -130,7 +130,7 @@ fn a_back_end_sends_a_message_once_for_one_key_and_reads_the_history_in_both_dir
         let newest = backend.get(&format!("{path}?as=bob&down=true&limit=3")).ok().await;
         assert_eq!(texts(&newest["messages"]), json!(["line 25", "line 24", "line 23"]));
 
-        assert_eq!(refusal(stranger.get(path)).await, "ConversationNotFound");
+        assert_eq!(refusal(outsider.get(path)).await, "ConversationNotFound");
         assert_unharmed(&listener);
     });
 }

@@ -18,7 +18,7 @@ async fn call_at(device: &ChatSocket) -> Value {
 fn a_call_rings_on_the_devices_of_all_nodes_one_answers_and_it_ends_with_its_room() {
     simulate(async |world| {
         let [first, second, third] = world.cluster(json!({})).await;
-        let [teacher, pupil, _, stranger] = school(&first).await;
+        let [teacher, pupil, _, outsider] = school(&first).await;
         let phone = ChatSocket::connect(&pupil.at(&second), "phone").await;
         let laptop = ChatSocket::connect(&pupil.at(&third), "laptop").await;
         let join = |user: &Client| user.post(&format!("{PRIVATE_CALL}/join"), Value::Null);
@@ -31,7 +31,7 @@ fn a_call_rings_on_the_devices_of_all_nodes_one_answers_and_it_ends_with_its_roo
         }
         let ringing = pupil.get("/v1/ringing").ok().await;
         assert_eq!(column(&ringing["calls"], "conversation"), json!(["c:pupil:teacher"]));
-        assert_eq!(refusal(join(&stranger)).await, "ConversationNotFound");
+        assert_eq!(refusal(join(&outsider)).await, "ConversationNotFound");
 
         let answer = async |node, device: &str| {
             let path = format!("{PRIVATE_CALL}/answer");

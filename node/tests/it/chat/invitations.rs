@@ -15,26 +15,26 @@ fn accept(user: &Client, link: &Value) -> Request {
 fn a_link_admits_without_approval_on_any_node_but_not_the_banned_and_not_once_it_is_replaced() {
     simulate(async |world| {
         let [first, second, _] = world.cluster(json!({})).await;
-        let [teacher, pupil, _, stranger] = school(&first).await;
+        let [teacher, pupil, _, outsider] = school(&first).await;
 
         assert_eq!(refusal(pupil.post(LINK, Value::Null)).await, "ChatNotPermitted");
         let replaced = teacher.post(LINK, Value::Null).ok().await;
         let link = teacher.post(LINK, Value::Null).ok().await;
         assert_eq!(refusal(pupil.get(LINK)).await, "ChatNotPermitted");
-        assert_eq!(refusal(accept(&stranger, &replaced)).await, "NotFound");
+        assert_eq!(refusal(accept(&outsider, &replaced)).await, "NotFound");
         let preview = format!("/v1/group-invitation?code={}", string(&link["code"]));
         let expected = json!({ "group": "class", "name": "Class", "members": 3 });
-        assert_eq!(stranger.at(&second).get(&preview).ok().await, expected);
+        assert_eq!(outsider.at(&second).get(&preview).ok().await, expected);
 
-        teacher.put("/v1/groups/class/bans/stranger", json!({})).ok().await;
-        assert_eq!(refusal(accept(&stranger, &link)).await, "Banned");
-        teacher.delete("/v1/groups/class/bans/stranger").ok().await;
-        assert_eq!(accept(&stranger.at(&second), &link).ok().await["member"], true);
+        teacher.put("/v1/groups/class/bans/outsider", json!({})).ok().await;
+        assert_eq!(refusal(accept(&outsider, &link)).await, "Banned");
+        teacher.delete("/v1/groups/class/bans/outsider").ok().await;
+        assert_eq!(accept(&outsider.at(&second), &link).ok().await["member"], true);
 
         teacher
-            .post("/v1/groups/class/members/remove", json!({ "users": ["stranger"] }))
+            .post("/v1/groups/class/members/remove", json!({ "users": ["outsider"] }))
             .ok()
             .await;
-        assert_eq!(refusal(accept(&stranger, &link)).await, "NotFound");
+        assert_eq!(refusal(accept(&outsider, &link)).await, "NotFound");
     });
 }

@@ -10,10 +10,10 @@ async fn find(user: &Client, words: &str) -> Value {
 }
 
 #[test]
-fn contacts_are_found_by_name_and_strangers_only_if_they_have_chosen_so() {
+fn contacts_are_found_by_name_and_outsiders_only_if_they_have_chosen_so() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
-        let [teacher, pupil, parent, stranger] = school(&node).await;
+        let [teacher, pupil, parent, outsider] = school(&node).await;
         let choice =
             json!({ "stoa.findable": { "value": "yes", "visibility": "VISIBILITY_PRIVATE" } });
         pupil.patch("/v1/profile", json!({ "name": "Élève Zéro" })).ok().await;
@@ -21,12 +21,12 @@ fn contacts_are_found_by_name_and_strangers_only_if_they_have_chosen_so() {
             .patch("/v1/profile", json!({ "name": "Parent of Zero", "custom": choice }))
             .ok()
             .await;
-        stranger.patch("/v1/profile", json!({ "name": "Zero Stranger" })).ok().await;
+        outsider.patch("/v1/profile", json!({ "name": "Zero Stranger" })).ok().await;
 
         assert_eq!(find(&teacher, "zer").await, json!(["parent"]));
         assert_eq!(find(&teacher, "ero").await, json!([]), "a word is found by its beginning");
-        assert_eq!(find(&teacher, "stranger").await, json!(["stranger"]));
-        assert_eq!(find(&teacher, "%40stranger").await, json!(["stranger"]));
+        assert_eq!(find(&teacher, "outsider").await, json!(["outsider"]));
+        assert_eq!(find(&teacher, "%40outsider").await, json!(["outsider"]));
 
         teacher
             .post("/v1/messages", json!({ "user": "pupil", "content": text("hello") }))
@@ -68,7 +68,7 @@ fn a_search_goes_on_at_any_node_by_a_cursor_that_names_nobody() {
 }
 
 #[test]
-fn an_operator_lets_strangers_be_found_unless_they_object() {
+fn an_operator_lets_outsiders_be_found_unless_they_object() {
     simulate(async |world| {
         let node = world.node(json!({ "chat": { "findable_by_default": true } })).await;
         let [teacher, pupil] = node.enroll(["teacher", "pupil"]).await;

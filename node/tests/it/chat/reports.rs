@@ -11,7 +11,7 @@ const MESSAGES: &str = "/v1/conversations/g:class/messages";
 fn a_report_keeps_what_was_said_and_only_moderators_see_and_close_it_on_any_node() {
     simulate(async |world| {
         let [first, second, third] = world.cluster(json!({})).await;
-        let [teacher, pupil, _, stranger] = school(&first).await;
+        let [teacher, pupil, _, outsider] = school(&first).await;
         let moderator = first.backend();
         let seq =
             pupil.post(MESSAGES, json!({ "content": text("Buy now") })).ok().await["seq"].take();
@@ -20,8 +20,8 @@ fn a_report_keeps_what_was_said_and_only_moderators_see_and_close_it_on_any_node
             json!({ "conversation": conversation, "seq": seq, "reason": reason, "comment": "hm" })
         };
 
-        let by_stranger = stranger.post("/v1/reports", report("REPORT_REASON_SPAM"));
-        assert_eq!(refusal(by_stranger).await, "ConversationNotFound");
+        let by_outsider = outsider.post("/v1/reports", report("REPORT_REASON_SPAM"));
+        assert_eq!(refusal(by_outsider).await, "ConversationNotFound");
         assert_eq!(refusal(teacher.post("/v1/reports", report("SPAM"))).await, "MalformedRequest");
         teacher.post("/v1/reports", report("REPORT_REASON_SPAM")).ok().await;
         let edit = json!({ "content": text("Good morning") });

@@ -31,10 +31,10 @@ pub(crate) async fn online<const N: usize>(node: &Node, users: [&str; N]) -> [Ch
     sockets.try_into().ok().unwrap()
 }
 
-/// Creates a teacher, a pupil, a parent and a stranger, and the public group `class` of the first
+/// Creates a teacher, a pupil, a parent and a outsider, and the public group `class` of the first
 /// three. Returns the users in that order.
 pub(crate) async fn school(node: &Node) -> [Client; 4] {
-    let users = node.enroll(["teacher", "pupil", "parent", "stranger"]).await;
+    let users = node.enroll(["teacher", "pupil", "parent", "outsider"]).await;
     let members = ["pupil", "parent"];
     let class =
         json!({ "id": "class", "kind": "GROUP_KIND_PUBLIC", "name": "Class", "members": members });

@@ -63,7 +63,7 @@ fn a_reply_reaches_everybody_and_is_unread_only_for_those_who_follow_its_thread(
 fn threads_are_listed_read_and_followed_by_rest() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
-        let [ada, bob, stranger] = node.enroll(["ada", "bob", "stranger"]).await;
+        let [ada, bob, outsider] = node.enroll(["ada", "bob", "outsider"]).await;
         let path = "/v1/conversations/c:ada:bob";
         let said = [("one", None), ("two", None), ("about two", Some(2)), ("about one", Some(1))];
         for (words, thread) in said {
@@ -85,7 +85,7 @@ fn threads_are_listed_read_and_followed_by_rest() {
         let all = bob.get("/v1/threads?conversation=c:ada:bob").ok().await;
         assert_eq!(rows(&all["threads"]).len(), 2);
 
-        let prying = stranger.get(&format!("{path}/threads/1"));
+        let prying = outsider.get(&format!("{path}/threads/1"));
         assert_eq!(refusal(prying).await, "ConversationNotFound");
     });
 }
