@@ -6,10 +6,11 @@
 //! Codemap: `handle` the public API; `registry` channel numbers; `channel` lossy messages;
 //! `node_stream` lossless streams; `rpc` and `wire` the cluster's services and their framing;
 //! `transport` the interface of `quic` and `memory`; `pki` certificates; `join` connections of
-//! nodes that have none yet.
+//! nodes that have none yet; `conflict` clones and nodes of other clusters.
 
 mod channel;
 mod clock;
+mod conflict;
 mod handle;
 mod memory;
 mod node_stream;
@@ -22,6 +23,7 @@ mod wire;
 
 pub use self::{
     channel::{ChannelError, MESSAGE_BYTES_MAX},
+    conflict::LinkConflict,
     handle::Mesh,
     memory::{MemoryNetwork, MemoryTransport},
     node_stream::NodeStream,

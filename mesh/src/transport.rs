@@ -4,11 +4,13 @@
 use std::{collections::BTreeMap, io, net::IpAddr, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
-use proto::{id::NodeId, level::Level};
+use proto::{cluster::ClusterId, id::NodeId, level::Level};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     sync::{mpsc, watch},
 };
+
+use crate::conflict::LinkConflict;
 
 /// Maximum number of incoming streams not yet accepted.
 pub(crate) const INCOMING_MAX: usize = 1024;
@@ -85,6 +87,14 @@ pub trait Transport: Send + Sync + 'static {
     /// Refuses and disconnects nodes whose program does not reach a feature level. A transport
     /// within one process has no such nodes.
     fn require_level(&self, _level: Level) {}
+
+    /// Refuses nodes that have the data of another cluster from now on.
+    fn require_cluster(&self, _cluster: ClusterId) {}
+
+    /// The clones and strangers that were refused in the last seconds.
+    fn conflicts(&self) -> Vec<LinkConflict> {
+        Vec::new()
+    }
 
     /// Which nodes a link is up to.
     fn peers(&self) -> watch::Receiver<Peers>;

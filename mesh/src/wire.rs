@@ -48,6 +48,8 @@ pub enum Service {
     Level = 14,
     /// A node's own addresses, and where it has found others.
     Addresses = 15,
+    /// The state of a node's log, rows and disk.
+    Checkup = 16,
 }
 
 impl Service {
@@ -68,6 +70,7 @@ impl Service {
             13 => Self::Hello,
             14 => Self::Level,
             15 => Self::Addresses,
+            16 => Self::Checkup,
             _ => return None,
         })
     }

@@ -166,6 +166,7 @@ codes! {
     5002 NodeDraining "the node is shutting down" "Join through another node.";
     5003 OutcomeUnknown "it is not known whether the request had its effect" "Repeat it with the same key: it is done once.";
     5004 NoLeader "the cluster has no leader now" "Try again after the retry field says, here or at another node.";
+    5005 DiskFull "the cluster's disks are full" "Reading and deleting still work. Try again when the operator has freed space.";
     5010 ClusterUnchanged "the cluster was not changed" "The message says why.";
     5011 FeatureNotYet "the cluster's feature level is too low for this" "Finish the upgrade; `stoa cluster status` says what it waits for.";
     5012 ConfigInvalid "the node's configuration is invalid and was not reloaded" "Correct what the message names, then reload again.";

@@ -16,12 +16,14 @@
 //! model, its commands, events and refusals; [`im`] the same of chat; [`egress`] rooms sent out as
 //! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
 //! [`recorded_file`] recordings and screenshots; [`lease`] leases of jobs; [`level`] feature
-//! levels; [`error`] stable codes; [`backoff`] delays of retries.
+//! levels; [`cluster`] whose data something is; [`error`] stable codes; [`backoff`] delays of
+//! retries.
 #![no_std]
 extern crate alloc;
 
 pub mod backoff;
 pub mod bits;
+pub mod cluster;
 pub mod egress;
 pub mod error;
 pub mod grant;

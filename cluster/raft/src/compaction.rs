@@ -1,6 +1,6 @@
 //! Log compaction: when a snapshot is taken, and how much of the log stays behind it.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use mesh::Mesh;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -8,6 +8,7 @@ use proto::id::NodeId;
 use tokio::time::sleep;
 
 use crate::{
+    integrity::upkeep::Upkeep,
     log::Log,
     member::node_id,
     raft::{ENTRIES_KEPT, Raft, snapshot::Snapshots},
@@ -26,6 +27,7 @@ pub(crate) struct Compaction {
     pub(crate) log: Log,
     pub(crate) snapshots: Snapshots,
     pub(crate) mesh: Mesh,
+    pub(crate) upkeep: Arc<Upkeep>,
     /// The least growth of the log between two snapshots.
     pub(crate) after_bytes_min: u64,
 }
@@ -48,7 +50,9 @@ impl Compaction {
             }
 
             let bytes = bytes_at_start.saturating_add(self.log.stats().bytes);
-            let triggered = if self.is_due(bytes.saturating_sub(bytes_at_snapshot)) {
+            let is_due = self.is_due(bytes.saturating_sub(bytes_at_snapshot));
+            // A snapshot that does not fit would stop the node.
+            let triggered = if is_due && self.upkeep.has_room_for_snapshot().await {
                 bytes_at_snapshot = bytes;
                 self.raft.trigger().snapshot().await
             } else if let Some(index) = self.last_excess_entry() {

@@ -61,6 +61,8 @@ pub struct Config {
     pub store: store::Options,
     /// Its program and feature level.
     pub level: LevelOptions,
+    /// The operator lets the node go on from its rows, although its log is lost.
+    pub accepts_lost_log: bool,
 }
 
 impl Config {
@@ -80,6 +82,7 @@ impl Config {
             log: log::Options::default(),
             store: store::Options::default(),
             level: LevelOptions::default(),
+            accepts_lost_log: false,
         }
     }
 }

@@ -83,6 +83,15 @@ pub enum StartError {
         /// The node being started.
         node: u16,
     },
+    /// The data is damaged, and mending it could lose an acknowledged write. A restart does not
+    /// help.
+    #[error("{what}. {remedy}")]
+    Unmendable {
+        /// The file, and what is wrong with it.
+        what: String,
+        /// What the operator can do.
+        remedy: &'static str,
+    },
     /// A backup is restored into a new folder only.
     #[error("{0} is not empty")]
     NotEmpty(PathBuf),

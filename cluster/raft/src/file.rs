@@ -16,8 +16,35 @@ pub(crate) fn sync_dir(dir: &Path) -> io::Result<()> {
 /// # Errors
 /// The folder is not there.
 pub fn free_bytes(dir: &Path) -> io::Result<u64> {
+    Ok(disk_space(dir)?.0)
+}
+
+/// The free bytes where a folder is, and the size of that disk.
+pub(crate) fn disk_space(dir: &Path) -> io::Result<(u64, u64)> {
     let disk = rustix::fs::statvfs(dir)?;
-    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+    Ok((disk.f_bavail.saturating_mul(disk.f_frsize), disk.f_blocks.saturating_mul(disk.f_frsize)))
+}
+
+/// Drops a file's clean pages from the kernel's cache, which would hide damage on the disk.
+pub(crate) fn uncache(file: &File) {
+    // Without it, a check only proves less.
+    #[cfg(target_os = "linux")]
+    let _refused = rustix::fs::fadvise(file, 0, None, rustix::fs::Advice::DontNeed);
+    #[cfg(not(target_os = "linux"))]
+    let _unused = file;
+}
+
+pub(crate) fn remove_dir_if_there(dir: &Path) -> io::Result<()> {
+    unless_missing(fs::remove_dir_all(dir))
+}
+
+pub(crate) fn remove_file_if_there(path: &Path) -> io::Result<()> {
+    unless_missing(fs::remove_file(path))
+}
+
+fn unless_missing(removed: io::Result<()>) -> io::Result<()> {
+    removed
+        .or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }
 
 /// Gives a whole, synced file its final name, durably.

@@ -14,8 +14,8 @@
 //!   never will be.
 //! - Rows change only between rounds of entries; [`ClusterHandle::read`] sees all of a round or
 //!   none of it.
-//! - Rows can be deleted at any time: they are rebuilt from snapshot and log. The log cannot: a
-//!   corrupt log fails to open, or stops the node when the damaged entry is read.
+//! - Log, snapshot and rows are checked against each other. A damaged one is mended from the others
+//!   or from the peers, and a start that would lose an acknowledged write is refused.
 //! - A failed write or fsync stops the node ([`ClusterHandle::failed`]) and is never retried.
 //! - An entry that cannot be read whole stops the node too ([`Incompatible`]), as does a panic of
 //!   the state machine. Both name the way out.
@@ -29,7 +29,8 @@
 //! `status` cluster status, and `report` its logging; `owner` ownership of the data folder;
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken;
 //! `distance` nodes too far away to vote; `single_node` the parking of timers;
-//! `queue_worker` where the writer and the applier run.
+//! `queue_worker` where the writer and the applier run, and `vital_tasks` the rest; `integrity`
+//! damaged, old and foreign data, and sick disks.
 
 mod addresses;
 mod clock;
@@ -41,6 +42,7 @@ mod file;
 mod group_commit;
 mod handle;
 mod hello;
+mod integrity;
 mod level;
 mod location;
 pub mod log;
@@ -64,6 +66,7 @@ mod start;
 mod status;
 pub mod store;
 mod upgrade;
+mod vital_tasks;
 mod watches;
 
 use std::vec::IntoIter;
@@ -82,6 +85,10 @@ pub use self::{
     file::free_bytes,
     handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},
     hello::Hello,
+    integrity::{
+        fault::DataFault,
+        upkeep::{ReclaimStep, ScrubReport, UpkeepError},
+    },
     level::{Incompatible, LevelOptions, set_hold},
     location::{Advertised, Location, UnreachedAddress},
     member::{Member, Nodes, Role},
@@ -90,7 +97,7 @@ pub use self::{
     pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
     raft::{Timing, machine::highest_used_id},
     report::FREE_BYTES_MIN,
-    restore::{read_rows, restore, restored_id, verify},
+    restore::{BackupSummary, describe, read_rows, restore, restored_id, verify},
     skip::CommandName,
     start::start,
     status::Status,

@@ -5,31 +5,26 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::watch,
-    time::{MissedTickBehavior, interval, sleep},
+    time::{MissedTickBehavior, interval},
 };
 
 use crate::{
     raft::{Raft, types::LogId},
-    single_node,
     skip::CommandName,
 };
 
-/// How often it is looked whether consensus still runs.
+/// How often it is looked whether the skipped commands are purged.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
-/// Detects that raft has stopped. Polls, because raft publishes its metrics at every step and each
-/// would wake a thread.
+/// Fails the node when raft's task ends by an error or a panic.
 pub(crate) async fn watch_for_failure(raft: Raft, failed: watch::Sender<bool>) {
-    let metrics = raft.metrics();
-    let error = loop {
-        // The end of raft also ends the parking.
-        single_node::park(&raft).await;
-        sleep(LOOK_EVERY).await;
-        if let Err(error) = &metrics.borrow_watched().running_state {
-            break error.clone();
-        }
-    };
-    if !matches!(error, openraft::errors::Fatal::Stopped) {
+    // The task owns the sender of these, and they change rarely.
+    let mut metrics = raft.server_metrics();
+    while metrics.changed().await.is_ok() {}
+
+    if let Err(error) = raft.with_raft_state(|_| ()).await
+        && !matches!(error, openraft::errors::Fatal::Stopped)
+    {
         tracing::error!(%error, "consensus has failed; the node must stop");
         failed.send_replace(true);
     }

@@ -7,7 +7,7 @@ use proto::id::NodeId;
 use crate::{error::StartError, file::write_durably};
 
 /// The file with the node's id.
-const FILE: &str = "node";
+pub(crate) const FILE: &str = "node";
 
 /// Checks that a folder is a node's, and makes it so if nothing says whose it is. `sole` is the
 /// only member of the cluster in a folder that has none of these files: its data is older than they
@@ -17,10 +17,16 @@ pub(crate) fn claim(dir: &Path, node: NodeId, sole: Option<NodeId>) -> Result<()
     if let Some(owner) = owner.or(sole).filter(|owner| *owner != node) {
         return Err(StartError::OtherNode { dir: dir.to_owned(), owner: owner.0, node: node.0 });
     }
-    if owner.is_none() {
-        write_durably(&dir.join(FILE), format!("{}\n", node.0).as_bytes())?;
-    }
+    write(dir, node)?;
     Ok(())
+}
+
+/// Writes the file unless it is right, and returns whether it had to.
+pub(crate) fn write(dir: &Path, node: NodeId) -> io::Result<bool> {
+    if owner_of(dir).is_ok_and(|owner| owner == Some(node)) {
+        return Ok(false);
+    }
+    write_durably(&dir.join(FILE), format!("{}\n", node.0).as_bytes()).map(|()| true)
 }
 
 /// The node that a folder belongs to, if it says so.
@@ -28,8 +34,9 @@ pub(crate) fn claim(dir: &Path, node: NodeId, sole: Option<NodeId>) -> Result<()
 /// # Errors
 /// The file with the id is unreadable.
 pub fn owner_of(dir: &Path) -> io::Result<Option<NodeId>> {
-    match fs::read_to_string(dir.join(FILE)) {
-        Ok(text) => parse(&text).map(Some),
+    let path = dir.join(FILE);
+    match fs::read(&path) {
+        Ok(text) => parse(&path, &String::from_utf8_lossy(&text)).map(Some),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error),
     }
@@ -43,9 +50,14 @@ pub fn has_data(dir: &Path) -> io::Result<bool> {
     Ok(dir.join("log").try_exists()? || dir.join("store").try_exists()?)
 }
 
-fn parse(text: &str) -> io::Result<NodeId> {
-    let id = text.trim().parse().map(NodeId);
-    id.map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "the file `node` holds no node id"))
+fn parse(path: &Path, text: &str) -> io::Result<NodeId> {
+    text.trim().parse().map(NodeId).map_err(|_| {
+        let message = format!(
+            "{} holds no node id: write this node's id into it, as `stoa cluster status` shows it",
+            path.display()
+        );
+        io::Error::new(io::ErrorKind::InvalidData, message)
+    })
 }
 
 #[cfg(test)]

@@ -9,47 +9,70 @@ use std::{
 
 use openraft::Membership;
 use proto::{
+    cluster::ClusterIdentity,
     id::NodeId,
     level::Level,
     store::{Batch, Memory, RESTORED_AT_KEY, space},
+    time::LogTime,
 };
 use tokio::sync::oneshot;
 
 use crate::{
     clock,
     error::StartError,
+    file::{remove_dir_if_there, rename_durably},
+    integrity::cluster_id,
     level,
     log::{self, EntryId, Log, Vote},
     member::Member,
     owner,
     raft::{
         machine,
-        snapshot::{Header, Snapshots},
+        snapshot::{Header, Snapshots, inspect},
         types::{StoredMembership, id_of},
     },
     store::{self, Store},
 };
 
-/// Makes a data folder from a backup: a cluster of this one node, which others may then join under
-/// ids that were never used.
+/// What a backup has proved to be.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BackupSummary {
+    /// The last log entry in it.
+    pub index: Option<u64>,
+    /// The log time of that entry.
+    pub at: LogTime,
+    /// The feature level of its rows.
+    pub level: Level,
+    /// Its cluster; `None` below feature level 5.
+    pub identity: Option<ClusterIdentity>,
+    /// The sum over its rows. All nodes have the same after the same entry.
+    pub sum: u64,
+}
+
+/// Makes a data folder from a backup: a new cluster of this one node, which others may then join
+/// under ids that were never used. Returns the identity of that cluster, if the backup had one.
+///
+/// The folder is built beside `dir` and then renamed, so no node can start from half of it.
 ///
 /// # Errors
-/// The folder has data, or the backup is damaged, cut or above this program's level; the folder is
-/// removed then.
+/// The folder has data, or the backup is damaged, cut or above this program's level.
 pub fn restore(
     backup: impl Read,
     dir: &Path,
     node: NodeId,
     member: Member,
-) -> Result<(), StartError> {
+) -> Result<Option<ClusterIdentity>, StartError> {
     if dir.exists() && fs::read_dir(dir)?.next().is_some() {
         return Err(StartError::NotEmpty(dir.to_owned()));
     }
-    let restored = restore_into(backup, dir, node, member);
-    if restored.is_err() {
-        let _stays = fs::remove_dir_all(dir);
-    }
-    restored
+
+    let unfinished = dir.with_added_extension("restoring");
+    remove_dir_if_there(&unfinished)?;
+    let restored = restore_into(backup, &unfinished, node, member);
+    // What stays is removed by the next try.
+    let identity = restored.inspect_err(|_| drop(fs::remove_dir_all(&unfinished)))?;
+    rename_durably(&unfinished, dir)?;
+    Ok(identity)
 }
 
 fn restore_into(
@@ -57,7 +80,7 @@ fn restore_into(
     dir: &Path,
     node: NodeId,
     member: Member,
-) -> Result<(), StartError> {
+) -> Result<Option<ClusterIdentity>, StartError> {
     let id = u64::from(node.0);
     let mut magic = [0; 8];
     backup.read_exact(&mut magic)?;
@@ -83,18 +106,28 @@ fn restore_into(
         batch.put(RESTORED_AT_KEY.to_vec(), clock::unix_ms().to_be_bytes().to_vec());
     }
     store.commit(batch)?;
+
+    let last = header.last.map_or_else(EntryId::default, id_of);
+    let identity = store.read(cluster_id::read)?;
+    let identity = identity.map(|old| old.restored_as(cluster_id::draw(), last.index));
+    if let Some(identity) = &identity {
+        store.commit(cluster_id::batch(identity)?)?;
+        cluster_id::write_file(dir, identity.id)?;
+    }
     store.flush()?;
     owner::claim(dir, node, None)?;
     Snapshots::open(&dir.join("snapshot"))?.build(&store)?;
+    store.close();
+
     // The new log goes on behind the old one's last entry, in a later term than any it can have
     // known.
     let log = Log::open(&dir.join("log"), log::Options::default())?;
-    let last = header.last.map_or_else(EntryId::default, id_of);
     let vote = Vote { term: last.term.saturating_add(1), node: id, committed: false };
     let (done, saved) = oneshot::channel();
     log.blocking_save_vote(vote, Box::new(move |outcome| drop(done.send(outcome))))?;
     saved.blocking_recv().map_err(io::Error::other)??;
-    Ok(log.close_and_wait()?)
+    log.close_and_wait()?;
+    Ok(identity)
 }
 
 fn is_member(header: &Header, id: u64) -> bool {
@@ -128,10 +161,22 @@ pub fn restored_id(backup: &Path, configured: Option<NodeId>) -> Result<NodeId, 
 /// # Errors
 /// It is damaged or cut.
 pub fn verify(backup: &Path) -> Result<Option<u64>, StartError> {
-    let file = BufReader::new(File::open(backup)?);
-    let (mut reader, header) = store::row_file::FrameReader::begin::<Header>(file)?;
-    while reader.rows()?.is_some() {}
-    Ok(header.last.map(|last| last.index))
+    Ok(describe(File::open(backup)?)?.index)
+}
+
+/// Reads a backup to its end, and compares its rows with their sum.
+///
+/// # Errors
+/// It is damaged or cut.
+pub fn describe(backup: impl Read) -> Result<BackupSummary, StartError> {
+    let found = inspect(BufReader::new(backup))?;
+    Ok(BackupSummary {
+        index: found.header.last.map(|last| last.index),
+        at: LogTime(found.header.at),
+        level: found.level,
+        identity: found.identity,
+        sum: found.totals.hash(),
+    })
 }
 
 /// Reads a backup to its end, and returns the rows whose keys are wanted.

@@ -8,6 +8,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use bytes::Bytes;
@@ -20,31 +21,35 @@ use openraft::{
     Snapshot,
     errors::ClientWriteError,
     impls::ProgressResponder,
-    raft::{AppendEntriesRequest, ClientWriteResult},
+    raft::{AppendEntriesRequest, ClientWriteResult, VoteRequest},
 };
 use tokio::{
     io::AsyncWriteExt,
     sync::{mpsc, oneshot},
+    time::sleep,
 };
 
 use crate::{
     addresses::AddressBook,
+    error::error_chain,
     group_commit::Submission,
+    integrity::{checkup::Checkups, condition::NodeCondition, recovery::Recovery},
     log_time::ClusterClock,
     membership::{self, MembershipManager},
     pending_proposals::Leadership,
     raft::{
         Raft,
-        snapshot::{Header, SnapshotFile, Snapshots},
-        types::{RaftVote, Types},
+        snapshot::{SnapshotFile, Snapshots, inspect},
+        types::{RaftVote, Types, id_of, stored_vote},
     },
     read_index::{Freshness, read_index},
-    store::row_file::FrameReader,
     upgrade::Upgrader,
 };
 
 /// Frames read ahead of what consensus has taken.
 const READ_AHEAD: usize = 64;
+/// A leader whose stream is refused opens the next at once, so the refusal takes this long.
+const REFUSE_AFTER: Duration = Duration::from_millis(200);
 
 /// Answers other nodes.
 pub(crate) struct Server {
@@ -57,6 +62,7 @@ pub(crate) struct Server {
     pub(crate) clock: Arc<ClusterClock>,
     pub(crate) mesh: Mesh,
     pub(crate) addresses: Arc<AddressBook>,
+    pub(crate) checkups: Arc<Checkups>,
 }
 
 impl Server {
@@ -87,21 +93,12 @@ impl Server {
                 let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
                 answer(sender, Ok::<_, LinkError>(self.upgrader.request(asked).await)).await
             }
-            Service::Vote => {
-                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, raft.vote(asked).await).await
+            Service::Checkup => {
+                let Some(()) = receiver.receive_value().await? else { return Ok(()) };
+                answer(sender, Ok::<_, LinkError>(self.checkups.own())).await
             }
-            Service::PreVote => {
-                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, raft.pre_vote(asked).await).await
-            }
-            Service::Heartbeat => {
-                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, raft.append_entries(asked).await).await
-            }
-            Service::TransferLeader => {
-                let Some(asked) = receiver.receive_value().await? else { return Ok(()) };
-                answer(sender, raft.handle_transfer_leader(asked).await).await
+            Service::Vote | Service::PreVote | Service::Heartbeat | Service::TransferLeader => {
+                self.election(service, sender, receiver).await
             }
             Service::ReadIndex => {
                 let Some(request) = receiver.receive().await? else { return Ok(()) };
@@ -121,14 +118,57 @@ impl Server {
         }
     }
 
+    /// Serves the requests by which a leader is made and kept. One that this node must not take
+    /// part in gets no answer.
+    async fn election(
+        &self,
+        service: Service,
+        sender: FrameSender,
+        mut receiver: FrameReceiver,
+    ) -> Result<(), LinkError> {
+        let (raft, condition) = (&self.raft, &self.checkups.condition);
+        let Some(request) = receiver.receive().await? else { return Ok(()) };
+        match service {
+            Service::Heartbeat => {
+                let request = postcard::from_bytes(&request)?;
+                if admits(condition, &request) {
+                    answer(sender, raft.append_entries(request).await).await?;
+                }
+            }
+            Service::TransferLeader if condition.recovery() == Recovery::Done => {
+                let request = postcard::from_bytes(&request)?;
+                answer(sender, raft.handle_transfer_leader(request).await).await?;
+            }
+            Service::Vote | Service::PreVote => {
+                let request: VoteRequest<Types> = postcard::from_bytes(&request)?;
+                let (vote, last) = (stored_vote(&request.vote), request.last_log_id.map(id_of));
+                if !condition.recovery().admits_candidate(vote, last) {
+                    return Ok(());
+                }
+                let voted = match service {
+                    Service::Vote => raft.vote(request).await,
+                    _ => raft.pre_vote(request).await,
+                };
+                answer(sender, voted).await?;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
     async fn append(
         &self,
         mut sender: FrameSender,
         receiver: FrameReceiver,
     ) -> Result<(), LinkError> {
-        let requests = stream::unfold(receiver, async |mut receiver| {
-            let request = receiver.receive_value::<AppendEntriesRequest<Types>>().await;
-            request.ok().flatten().map(|request| (request, receiver))
+        let condition = Arc::clone(&self.checkups.condition);
+        let requests = stream::unfold((receiver, condition), async |(mut receiver, condition)| {
+            let request = receiver.receive_value::<AppendEntriesRequest<Types>>().await.ok()??;
+            if !admits(&condition, &request) {
+                sleep(REFUSE_AFTER).await;
+                return None;
+            }
+            Some((request, (receiver, condition)))
         });
         let mut answers = std::pin::pin!(self.raft.stream_append(requests));
         while let Some(Ok(answer)) = answers.next().await {
@@ -143,13 +183,33 @@ impl Server {
         mut receiver: FrameReceiver,
     ) -> Result<(), LinkError> {
         let Some(vote) = receiver.receive_value::<RaftVote>().await? else { return Ok(()) };
+        let condition = &self.checkups.condition;
+        if !condition.admits_leader(stored_vote(&vote), std::iter::empty()) {
+            sleep(REFUSE_AFTER).await;
+            return Ok(());
+        }
+
         let number = self.received.fetch_add(1, Ordering::Relaxed);
         let path = self.snapshots.unfinished(&format!("received-{number}"));
         // A transfer that breaks off leaves nothing: a link that comes and goes must not fill the
         // disk.
         let mut unfinished = Unfinished(Some(path.clone()));
         receive_file(&mut receiver, &path).await?;
-        let (_, header) = FrameReader::begin::<Header>(BufReader::new(File::open(&path)?))?;
+        let file = BufReader::new(File::open(&path)?);
+        let inspected = tokio::task::spawn_blocking(|| inspect(file)).await;
+        // An error in the install would stop this node for the damage of another.
+        let header = inspected.map_err(std::io::Error::other)?.map(|found| found.header);
+        let header = header.map_err(|error| {
+            tracing::warn!(
+                error = error_chain(&error),
+                "the leader's snapshot is damaged; `stoa cluster scrub` replaces it"
+            );
+            std::io::Error::other(error)
+        })?;
+        if !condition.admits_leader(stored_vote(&vote), header.last.map(id_of).into_iter()) {
+            return Ok(());
+        }
+
         // From here on it is consensus' file, even if this stream ends.
         unfinished.0 = None;
         let file = SnapshotFile { path: path.clone() };
@@ -205,6 +265,13 @@ impl Server {
         }
         sender.finish().await
     }
+}
+
+/// Whether raft may see a leader's request.
+fn admits(condition: &NodeCondition, request: &AppendEntriesRequest<Types>) -> bool {
+    let entries =
+        request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));
+    condition.admits_leader(stored_vote(&request.vote), entries.map(id_of))
 }
 
 /// A file that is removed unless it was finished.

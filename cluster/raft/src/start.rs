@@ -1,4 +1,4 @@
-//! Node startup: opens the stores, connects the links, and starts raft and its tasks.
+//! Node startup: opens the data folder, connects the links, and starts raft and its tasks.
 
 use std::{
     collections::BTreeMap,
@@ -13,13 +13,10 @@ use futures_util::future::BoxFuture;
 use mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
 use proto::{id::NodeId, level::Level};
-use tokio::{
-    sync::{Mutex, mpsc, watch},
-    task::JoinSet,
-};
+use tokio::sync::{Mutex, mpsc, watch};
 
 use crate::{
-    LogEvents, StateMachine,
+    Event, LogEvents, StateMachine,
     addresses::AddressTracker,
     clock,
     compaction::Compaction,
@@ -28,13 +25,20 @@ use crate::{
     error::{StartError, error_chain},
     group_commit::GroupCommit,
     handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
-    level::{self, LevelRow, LocalLevel},
-    log::Log,
+    integrity::{
+        checkup::Checkups,
+        condition::NodeCondition,
+        disk,
+        fault::DataFault,
+        folder::{self, OpenFolder},
+        recovery::Recovery,
+        upkeep::Upkeep,
+    },
+    level::LocalLevel,
     log_time::ClusterClock,
     maintenance,
-    member::{Role, node_id},
+    member::Role,
     membership::{self, MembershipManager},
-    owner,
     pending_proposals::{Leadership, PendingProposals, WEIGHT_MAX},
     proposer::Proposer,
     raft::{
@@ -42,76 +46,23 @@ use crate::{
         log_store::LogStore,
         machine::{self, ApplierParts, MachineHost},
         network::{Network, ServerMetrics},
-        snapshot::{Header, Snapshots},
     },
     report,
     server::Server,
     single_node,
     store::{Flusher, Store},
     upgrade::Upgrader,
+    vital_tasks::VitalTasks,
     watches::{self, CatchUp, ClusterWatches},
 };
 
 /// Maximum number of queued event batches; beyond it the apply thread blocks.
 const EVENTS_MAX: usize = 256;
 
-/// What is open on disk.
-struct OpenStores {
-    log: Log,
-    store: Store,
-    snapshots: Snapshots,
-    /// The rows are rebuilt.
-    is_remade: bool,
-    /// The level of the rows.
-    level: Level,
-}
-
-impl OpenStores {
-    /// Releases the locks after a failed start. Dropping would leave that to the log's thread.
-    async fn close(self) {
-        self.store.close();
-        let _failed = close_log(&self.log).await;
-    }
-}
-
-fn open(config: &Config) -> Result<OpenStores, StartError> {
-    // Before the log: recovery would cut off records that it does not know.
-    level::check(level::marked(&config.dir)?, config.level.highest)?;
-    // The log's lock keeps a second process out of everything.
-    let log = Log::open_on(config.time, &config.dir.join("log"), config.log)?;
-    open_rows(config, log.clone()).inspect_err(|_| drop(log.close_and_wait()))
-}
-
-fn open_rows(config: &Config, log: Log) -> Result<OpenStores, StartError> {
-    let (store, damage) = Store::open(&config.dir.join("store"), config.store)?;
-    if let Some(damage) = damage {
-        tracing::warn!(%damage, "row store quarantined");
-    }
-    let level = store.read(LevelRow::read)?.level;
-    level::check(level, config.level.highest)?;
-    let header = store.read(machine::header)?;
-    owner::claim(&config.dir, config.node, only_member(&header))?;
-    let snapshots = Snapshots::open(&config.dir.join("snapshot"))?;
-    // A node that died after it took a snapshot's rows and before it kept the file: consensus will
-    // begin the log behind these rows, so there must be a snapshot that reaches as far.
-    let applied = header.last.map(|last| last.index);
-    let known = log.bounds().1.map(|last| last.index).max(*snapshots.subscribe().borrow());
-    if applied > known {
-        snapshots.build(&store)?;
-    }
-    let is_remade = applied.is_none() && known.is_some();
-    if is_remade {
-        tracing::info!(
-            entries = known,
-            "row store is empty; rebuilding it from snapshot and log before serving"
-        );
-    }
-    Ok(OpenStores { log, store, snapshots, is_remade, level })
-}
-
-fn only_member(header: &Header) -> Option<NodeId> {
-    let mut members = header.membership.nodes().map(|(node, _)| node_id(*node));
-    members.next().filter(|_| members.next().is_none())
+/// Releases the locks after a failed start. Dropping would leave that to the log's thread.
+async fn close(folder: OpenFolder) {
+    folder.store.close();
+    let _failed = close_log(&folder.log).await;
 }
 
 /// A transport, the same as QUIC if it is that, and its incoming streams.
@@ -137,8 +88,8 @@ fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
     Ok((quic.clone(), Some(quic), incoming))
 }
 
-async fn open_off_the_reactor(config: Config) -> Result<OpenStores, StartError> {
-    tokio::task::spawn_blocking(move || open(&config)).await.map_err(io::Error::other)?
+async fn open_off_the_reactor(config: Config) -> Result<OpenFolder, StartError> {
+    tokio::task::spawn_blocking(move || folder::open(&config)).await.map_err(io::Error::other)?
 }
 
 fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flusher> {
@@ -155,13 +106,12 @@ fn start_flusher(store: &Store, failed: watch::Sender<bool>) -> io::Result<Flush
 /// openraft would be compiled again in every crate that calls [`start`].
 fn build_raft(
     config: &Config,
-    links: &Arc<RpcClient>,
+    network: Network,
     log: LogStore,
     host: MachineHost,
 ) -> BoxFuture<'static, Result<Raft, StartError>> {
     let id = u64::from(config.node.0);
-    let metrics = ServerMetrics::default();
-    let network = Network { links: Arc::clone(links), metrics: Arc::clone(&metrics) };
+    let metrics = Arc::clone(&network.metrics);
     let timing = config.timing;
     Box::pin(async move {
         let raft = Raft::build(id, raft::config(timing)?, network, log, host).await?;
@@ -179,51 +129,45 @@ pub async fn start<M: StateMachine>(
     config: Config,
     machine: M,
 ) -> Result<(ClusterHandle, LogEvents<M::Outcome>), StartError> {
-    let stores = open_off_the_reactor(config.clone()).await?;
-    let (transport, quic, incoming) = match connect(&config, stores.level) {
+    let folder = open_off_the_reactor(config.clone()).await?;
+    let (transport, quic, incoming) = match connect(&config, folder.level) {
         Ok(connected) => connected,
         Err(error) => {
-            stores.close().await;
+            close(folder).await;
             return Err(error);
         }
     };
     let mesh = Mesh::new(config.node, Arc::clone(&transport));
-    let level = Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport));
-    let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
-    let pending = Arc::new(PendingProposals::new(config.node.0, clock::incarnation()));
     let (events, received) = mpsc::channel(EVENTS_MAX);
-    let (applied, applied_seen) = watch::channel(None);
-    let clock = Arc::new(ClusterClock::new(config.time));
-    let parts = ApplierParts {
-        store: stores.store.clone(),
-        snapshots: stores.snapshots.clone(),
-        pending: Arc::clone(&pending),
-        events: events.clone(),
-        applied,
-        live: Arc::default(),
-        level: Arc::clone(&level),
-        clock: Arc::clone(&clock),
-    };
-    let (raft, mut running) = match replay(&config, &stores, &mesh, machine, parts).await {
+    let parts = applier_parts(&config, &folder, transport, events);
+    let (level, pending) = (Arc::clone(&parts.level), Arc::clone(&parts.pending));
+    let (clock, condition) = (Arc::clone(&parts.clock), Arc::clone(&parts.condition));
+    let (events, applied) = (parts.events.clone(), parts.applied.subscribe());
+    let explained = |error: StartError| level.incompatible().map_or(error, StartError::from);
+
+    let (raft, mut running) = match replay(&config, &folder, &mesh, machine, parts).await {
         Ok(replayed) => replayed,
         Err(error) => {
             mesh.close().await;
-            stores.close().await;
+            close(folder).await;
             return Err(explained(error));
         }
     };
+
     let (proposals, queue) = mpsc::channel(WEIGHT_MAX);
     let (tasks, links) = (&mut running.tasks, mesh.rpc());
-    let seen = observe(tasks, (&raft, &links), &config, (applied_seen, level.failed.subscribe()));
+    let seen =
+        observe(tasks, (&raft, &links), &config, (applied.clone(), level.failed.subscribe()));
     let leader = seen.leader.clone();
     tasks.spawn(Proposer { queue, pending: Arc::clone(&pending), links, leader, events }.run());
-    let server = spawn_server(tasks, &config, &raft, &stores, &mesh, &level, clock, incoming);
+    let upkeep = spawn_upkeep(tasks, &config, &raft, &folder, &mesh, (condition, applied)).await;
+    let server = spawn_server(tasks, &config, &upkeep, &mesh, &level, clock, incoming);
     track_addresses(tasks, &server, quic.clone());
     let shared = ClusterInner {
         node: config.node,
         raft,
-        log: stores.log,
-        store: stores.store,
+        log: folder.log,
+        store: folder.store,
         links: mesh.rpc(),
         mesh,
         quic,
@@ -233,10 +177,12 @@ pub async fn start<M: StateMachine>(
         propose_timeout: config.propose_timeout,
         seen,
         administrator: server.administrator.clone(),
-        snapshots: stores.snapshots,
+        snapshots: folder.snapshots,
         stopping: AtomicBool::new(false),
         running: Mutex::new(Some(running)),
         clock: Arc::clone(&server.clock),
+        upkeep,
+        checkups: Arc::clone(&server.checkups),
     };
     let handle = ClusterHandle { shared: Arc::new(shared), proposals };
     if let Err(error) = begin(&handle, &config).await {
@@ -248,6 +194,36 @@ pub async fn start<M: StateMachine>(
     Ok((handle, LogEvents::new(received)))
 }
 
+/// Makes what the applier shares with the rest of the node.
+fn applier_parts<O>(
+    config: &Config,
+    folder: &OpenFolder,
+    transport: Arc<dyn Transport>,
+    events: mpsc::Sender<Vec<Event<O>>>,
+) -> ApplierParts<O> {
+    if let Some(cluster) = folder.cluster {
+        transport.require_cluster(cluster);
+    }
+    let (dir, log) = (config.dir.clone(), folder.log.clone());
+    let mut condition = NodeCondition::new(dir, log, Arc::clone(&transport), folder.recovery);
+    condition.was_discarded = folder.was_discarded;
+    for what in folder.mended.iter().cloned() {
+        condition.remember(DataFault::Mended { what });
+    }
+
+    ApplierParts {
+        store: folder.store.clone(),
+        snapshots: folder.snapshots.clone(),
+        pending: Arc::new(PendingProposals::new(config.node.0, clock::incarnation())),
+        events,
+        applied: watch::Sender::new(None),
+        live: Arc::default(),
+        level: Arc::new(LocalLevel::new(config.level.clone(), config.dir.clone(), transport)),
+        clock: Arc::new(ClusterClock::new(config.time)),
+        condition: Arc::new(condition),
+    }
+}
+
 async fn spawn_upgrader(handle: &ClusterHandle) {
     if let Some(running) = &mut *handle.shared.running.lock().await {
         running.tasks.spawn(Arc::clone(&handle.shared.upgrader).run());
@@ -257,29 +233,33 @@ async fn spawn_upgrader(handle: &ClusterHandle) {
 /// Starts the threads, applies what was committed, and lets raft run.
 async fn replay<M: StateMachine>(
     config: &Config,
-    stores: &OpenStores,
+    folder: &OpenFolder,
     mesh: &Mesh,
     machine: M,
     parts: ApplierParts<M::Outcome>,
 ) -> Result<(Raft, ClusterTasks), StartError> {
     let (live, level) = (Arc::clone(&parts.live), Arc::clone(&parts.level));
+    let condition = Arc::clone(&parts.condition);
     let time = config.time;
     let started = tokio::task::spawn_blocking(move || machine::start(time, machine, parts));
     let (host, applier) = started.await.map_err(io::Error::other)??;
-    let flusher = start_flusher(&stores.store, level.failed.clone())?;
-    let running = ClusterTasks { tasks: JoinSet::new(), applier, flusher };
-    let log = LogStore::new(stores.log.clone(), level);
-    let raft = match build_raft(config, &mesh.rpc(), log, host).await {
+    let flusher = start_flusher(&folder.store, level.failed.clone())?;
+    let running = ClusterTasks { tasks: VitalTasks::new(level.failed.clone()), applier, flusher };
+    let log = LogStore::new(level, Arc::clone(&condition));
+    let (links, snapshots) = (mesh.rpc(), folder.snapshots.clone());
+    let network = Network { links, metrics: ServerMetrics::default(), snapshots, condition };
+    let raft = match build_raft(config, network, log, host).await {
         Ok(raft) => raft,
         Err(error) => {
-            running.stop(stores.store.clone(), true).await;
+            running.stop(folder.store.clone(), true).await;
             return Err(error);
         }
     };
-    if stores.is_remade {
+    if folder.is_remade {
         tracing::info!("row store rebuilt");
     }
     live.store(true, Ordering::Release);
+    raft.runtime_config().elect(folder.recovery == Recovery::Done);
     raft.run();
     Ok((raft, running))
 }
@@ -294,17 +274,53 @@ fn other_members(me: NodeId, raft: Raft) -> impl Fn() -> Vec<NodeId> {
     }
 }
 
-/// Starts maintenance, and the tasks that talk to other nodes: requests, membership and clock.
-fn spawn_server(
-    tasks: &mut JoinSet<()>,
+/// Starts the tasks that keep the node's files sound and small.
+async fn spawn_upkeep(
+    tasks: &mut VitalTasks,
     config: &Config,
     raft: &Raft,
-    OpenStores { log, store, snapshots, .. }: &OpenStores,
+    OpenFolder { log, store, snapshots, .. }: &OpenFolder,
+    mesh: &Mesh,
+    (condition, applied): (Arc<NodeCondition>, watch::Receiver<Option<u64>>),
+) -> Arc<Upkeep> {
+    let upkeep = Arc::new(Upkeep {
+        node: config.node,
+        raft: raft.clone(),
+        store: store.clone(),
+        snapshots: snapshots.clone(),
+        condition,
+        applied,
+        turn: Mutex::default(),
+    });
+    // A node that starts on a full disk must know that before its first request.
+    disk::note_room(&upkeep).await;
+    tasks.spawn(disk::watch_room(Arc::clone(&upkeep)));
+    tasks.spawn(Arc::clone(&upkeep).mend_when_found());
+
+    let compaction = Compaction {
+        raft: raft.clone(),
+        log: log.clone(),
+        snapshots: snapshots.clone(),
+        mesh: mesh.clone(),
+        upkeep: Arc::clone(&upkeep),
+        after_bytes_min: config.snapshot_after_bytes,
+    };
+    tasks.spawn(compaction.run());
+    tasks.spawn(maintenance::purge_skipped(raft.clone(), config.level.skip_commands.clone()));
+    upkeep
+}
+
+/// Starts the tasks that talk to other nodes: requests, membership, checkups and clock.
+fn spawn_server(
+    tasks: &mut VitalTasks,
+    config: &Config,
+    upkeep: &Upkeep,
     mesh: &Mesh,
     level: &Arc<LocalLevel>,
     clock: Arc<ClusterClock>,
     incoming: Incoming,
 ) -> Arc<Server> {
+    let Upkeep { raft, store, snapshots, condition, .. } = upkeep;
     let distances = Arc::new(Distances::new(config.timing));
     tasks.spawn(Arc::clone(&distances).run(mesh.clone(), raft.clone()));
     let administrator = MembershipManager::new(
@@ -324,15 +340,14 @@ fn spawn_server(
     ));
     tasks.spawn(single_node::switch_tick(raft.clone()));
     tasks.spawn(maintenance::watch_for_failure(raft.clone(), level.failed.clone()));
-    let compaction = Compaction {
+    let checkups = Arc::new(Checkups {
         raft: raft.clone(),
-        log: log.clone(),
-        snapshots: snapshots.clone(),
         mesh: mesh.clone(),
-        after_bytes_min: config.snapshot_after_bytes,
-    };
-    tasks.spawn(compaction.run());
-    tasks.spawn(maintenance::purge_skipped(raft.clone(), config.level.skip_commands.clone()));
+        level: Arc::clone(level),
+        condition: Arc::clone(condition),
+    });
+    tasks.spawn(Arc::clone(&checkups).run());
+    tasks.spawn(disk::yield_while_sick(raft.clone(), Arc::clone(condition), administrator.clone()));
     tasks.spawn(administrator.clone().finish_changes());
     tasks.spawn(administrator.clone().yield_if_unknown());
     tasks.spawn(Arc::clone(&clock).run_sync(other_members(config.node, raft.clone()), mesh.rpc()));
@@ -348,6 +363,7 @@ fn spawn_server(
         clock,
         mesh: mesh.clone(),
         addresses: Arc::default(),
+        checkups,
     });
     let serving = Arc::clone(&server);
     let handler = move |service, sender, receiver| serving.serve(service, sender, receiver);
@@ -356,7 +372,7 @@ fn spawn_server(
 }
 
 /// Starts the tasks that follow members to new addresses. A simulated network has no addresses.
-fn track_addresses(tasks: &mut JoinSet<()>, server: &Server, quic: Option<Arc<QuicTransport>>) {
+fn track_addresses(tasks: &mut VitalTasks, server: &Server, quic: Option<Arc<QuicTransport>>) {
     let Some(quic) = quic else { return };
     let tracker = AddressTracker {
         me: server.mesh.node(),
@@ -371,7 +387,7 @@ fn track_addresses(tasks: &mut JoinSet<()>, server: &Server, quic: Option<Arc<Qu
 
 /// Starts the tasks that track and log leadership.
 fn observe(
-    tasks: &mut JoinSet<()>,
+    tasks: &mut VitalTasks,
     (raft, links): (&Raft, &Arc<RpcClient>),
     config: &Config,
     (applied, failed): (watch::Receiver<Option<u64>>, watch::Receiver<bool>),
@@ -407,6 +423,11 @@ fn observe(
 async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError> {
     let raft = &handle.shared.raft;
     let id = u64::from(config.node.0);
+    // An empty folder is no reason to found a cluster if it was emptied to be filled again.
+    if handle.shared.upkeep.condition.recovery() != Recovery::Done {
+        return Ok(());
+    }
+
     let is_founder = !raft.is_initialized().await?;
     if !is_founder {
         let voters: Vec<u64> = raft.voter_ids().collect();
@@ -428,7 +449,7 @@ async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError
     announce_address(handle, config).await;
     let (upgrader, highest) = (&handle.shared.upgrader, config.level.highest);
     if handle.level() >= highest {
-        return Ok(());
+        return upgrader.name_cluster().await.map_err(|_| StartError::NoLeader);
     }
     if is_founder && !upgrader.local.is_held() {
         upgrader.commit(highest).await.map_err(|error| StartError::Bootstrap(error.to_string()))?;

@@ -29,7 +29,7 @@ use crate::pki;
 /// Idle timeout. A shorter one mistakes a busy node for a dead one; a longer one keeps a dead
 /// node's users online.
 const IDLE_MAX: Duration = Duration::from_millis(2_500);
-const KEEP_ALIVE: Duration = Duration::from_millis(500);
+pub(super) const KEEP_ALIVE: Duration = Duration::from_millis(500);
 /// Bytes of one stream, and of one connection, that the other side may send ahead.
 const STREAM_WINDOW: u32 = 8 << 20;
 const CONNECTION_WINDOW: u32 = 32 << 20;

@@ -5,7 +5,7 @@ use std::{io, net::SocketAddr, time::Duration};
 
 use futures_util::future::{join_all, select_ok};
 use proto::id::NodeId;
-use quinn::{ClientConfig, Connection};
+use quinn::{ClientConfig, Connection, ConnectionError};
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -13,8 +13,9 @@ use super::{
     config::{ANY_NODE, is_certified},
     failures::reason,
     hello,
+    introduction::RUNS_TWICE,
 };
-use crate::{pki, transport::ConnectionClass};
+use crate::{conflict::LinkConflict, pki, transport::ConnectionClass};
 
 /// The head start of each address over the next (RFC 8305, 5).
 const NEXT_ADDRESS_AFTER: Duration = Duration::from_millis(250);
@@ -68,11 +69,28 @@ impl Links {
         });
         let (connection, _) = select_ok(handshakes).await?;
 
-        let greeted = greet(&connection, &hello(self.me, lane)).await;
+        let greeted = async {
+            let said = greet(&connection, &hello(self.me, lane)).await;
+            said.map_err(|error| error.to_string())?;
+            match self.introduce(node, &connection).await? {
+                Some(introduction) => self.admit_process(node, &connection, introduction).await,
+                None => Ok(()),
+            }
+        };
+        let greeted = greeted.await;
         match connection.close_reason() {
-            Some(error) => Err(reason(&error)),
-            None => greeted.map(|()| connection).map_err(|error| error.to_string()),
+            None | Some(ConnectionError::LocallyClosed) => greeted.map(|()| connection),
+            Some(error) => Err(self.reason_of_refusal(node, &error)),
         }
+    }
+
+    /// Why a node has closed a connection. It is noted if this node is a clone.
+    pub(super) fn reason_of_refusal(&self, node: NodeId, error: &ConnectionError) -> String {
+        let reason = reason(error);
+        if reason.ends_with(RUNS_TWICE) {
+            self.note_conflict(LinkConflict::RefusedAsDuplicate { by: node });
+        }
+        reason
     }
 
     /// At least one address.

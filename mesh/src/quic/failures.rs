@@ -22,6 +22,9 @@ const ALERTS: std::ops::Range<u64> = 0x100..0x200;
 /// The alert `no_application_protocol` (RFC 7301, 3.2).
 const NO_COMMON_PROTOCOL: u64 = 0x178;
 
+/// How the reason begins when TLS has refused a certificate.
+pub(super) const OTHER_AUTHORITY: &str = "the certificates are not of one authority";
+
 /// Why a connection failed, as an operator needs it.
 pub(super) fn reason(error: &ConnectionError) -> String {
     let code = match error {
@@ -36,7 +39,7 @@ pub(super) fn reason(error: &ConnectionError) -> String {
         return TOO_OLD.to_owned();
     }
     if code.is_some_and(|code| ALERTS.contains(&code)) {
-        return format!("the certificates are not of one authority, or another node's ({error})");
+        return format!("{OTHER_AUTHORITY}, or another node's ({error})");
     }
     error.to_string()
 }

@@ -5,15 +5,17 @@
 //! An address proves nothing, so a node is also dialled where it was last seen.
 //! Congestion control is BBR: at 2 % packet loss the default delivers a tenth of what is sent.
 
+mod callers;
 mod config;
 mod dial;
 mod failures;
+mod introduction;
 pub mod join;
 mod socket;
 
 use std::{
     collections::BTreeMap,
-    net::{IpAddr, SocketAddr},
+    net::{IpAddr, SocketAddr, UdpSocket},
     ops::RangeInclusive,
     sync::{Arc, OnceLock, Weak},
     time::Duration,
@@ -21,7 +23,7 @@ use std::{
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use proto::{id::NodeId, level::Level};
+use proto::{cluster::ClusterId, id::NodeId, level::Level};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, ReadExactError, VarInt};
 use tokio::{
     sync::{mpsc, watch},
@@ -32,10 +34,13 @@ pub use self::config::{QuicError, check_identity};
 use self::{
     config::{BULK_STREAMS_MAX, Configs, configs, is_certified, negotiated_level},
     dial::canonical,
-    failures::{DialFailures, Refusals, reason},
+    failures::{DialFailures, OTHER_AUTHORITY, Refusals, reason},
+    introduction::{Conflicts, Introduction, LinkedProcess},
 };
 use crate::{
-    clock, memory, pki,
+    clock,
+    conflict::LinkConflict,
+    memory, pki,
     transport::{
         ConnectionClass, INCOMING_MAX, Incoming, LinkError, NOT_A_MEMBER, Peers, Stream, Transport,
     },
@@ -82,6 +87,11 @@ struct Links {
     /// Nodes that were not reached.
     troubles: Mutex<DialFailures>,
     refusals: Mutex<Refusals>,
+    introduction: Mutex<Introduction>,
+    processes: Mutex<BTreeMap<NodeId, LinkedProcess>>,
+    conflicts: Mutex<Conflicts>,
+    /// Has the port for a while if the transport is not bound; see [`callers`].
+    unbound_socket: Mutex<Option<UdpSocket>>,
 }
 
 /// Connections to nodes that live, so that the last one's end is noticed.
@@ -131,6 +141,10 @@ impl QuicTransport {
             lives: Mutex::default(),
             troubles: Mutex::default(),
             refusals: Mutex::default(),
+            introduction: Mutex::new(Introduction { incarnation: rand::random(), cluster: None }),
+            processes: Mutex::default(),
+            conflicts: Mutex::default(),
+            unbound_socket: Mutex::default(),
         });
         (Self { links }, incoming)
     }
@@ -144,6 +158,7 @@ impl QuicTransport {
         let levels = self.links.levels.borrow();
         let Configs { server, client, prober } = configs(identity, &levels)?;
         let bind = |source| QuicError::Bind { address, source };
+        *self.links.unbound_socket.lock() = None;
         let endpoint = socket::endpoint(server, address).map_err(bind)?;
         tokio::spawn(Arc::clone(&self.links).accept(endpoint.clone()));
         let identity = identity.clone();
@@ -232,6 +247,9 @@ impl Links {
                 if let Some(tries) = tries {
                     tracing::warn!(%remote, reason, tries, "a node link was refused");
                 }
+                if reason.starts_with(OTHER_AUTHORITY) && links.is_only_member() {
+                    links.note_conflict(LinkConflict::UnknownCaller { address: remote });
+                }
             });
         }
     }
@@ -261,8 +279,22 @@ impl Links {
         if !is_certified(&connection, node) {
             return Err(refuse("its certificate is another node's"));
         }
-        let is_known = self.admits(&self.nodes.lock(), node);
-        if is_known { Ok(Some((node, lane, connection))) } else { Err(refuse(NOT_A_MEMBER)) }
+
+        // Before the table is asked: that of another cluster lacks the node anyway.
+        let introduction = self.introduce(node, &connection).await.map_err(|why| (why, true))?;
+        if !self.admits(&self.nodes.lock(), node) {
+            return Err(refuse(NOT_A_MEMBER));
+        }
+        if let Some(introduction) = introduction {
+            self.admit_process(node, &connection, introduction)
+                .await
+                .map_err(|why| (why, false))?;
+        }
+        Ok(Some((node, lane, connection)))
+    }
+
+    fn is_only_member(&self) -> bool {
+        self.nodes.lock().keys().eq([&self.me])
     }
 
     /// A joining node replays memberships from before its own, which may lack today's leader. Until
@@ -377,7 +409,8 @@ impl Links {
         let now = clock::instant();
         match connection.close_reason() {
             Some(error @ ConnectionError::ApplicationClosed(_)) if now < began + REFUSED_WITHIN => {
-                self.troubles.lock().refused(now, node, reason(&error));
+                let reason = self.reason_of_refusal(node, &error);
+                self.troubles.lock().refused(now, node, reason);
             }
             Some(_) | None => self.troubles.lock().clear(node),
         }
@@ -418,6 +451,7 @@ impl Transport for QuicTransport {
             }
             stays
         });
+        self.links.processes.lock().retain(|node, _| self.links.admits(&nodes, *node));
         self.links.last_seen.lock().retain(|node, _| self.links.admits(&nodes, *node));
         *self.links.nodes.lock() = nodes;
     }
@@ -441,6 +475,14 @@ impl Transport for QuicTransport {
         });
     }
 
+    fn require_cluster(&self, cluster: ClusterId) {
+        self.links.introduction.lock().cluster = Some(cluster);
+    }
+
+    fn conflicts(&self) -> Vec<LinkConflict> {
+        self.links.conflicts.lock().current(clock::instant())
+    }
+
     fn peers(&self) -> watch::Receiver<Peers> {
         self.links.up.subscribe()
     }
@@ -460,7 +502,9 @@ impl Transport for QuicTransport {
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let bound = self.links.bound.lock().take();
+            *self.links.unbound_socket.lock() = None;
             self.links.connections.lock().clear();
+            self.links.processes.lock().clear();
             if let Some(Bound { endpoint, .. }) = bound {
                 endpoint.close(VarInt::from_u32(0), b"stopping");
                 endpoint.wait_idle().await;

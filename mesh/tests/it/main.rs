@@ -1,4 +1,5 @@
 //! Integration tests over QUIC on loopback.
 
 #[cfg(test)]
+mod conflicts;
 mod levels;

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
+use proto::{
+    cluster::ClusterIdentity, error::NodeError, id::NodeId, level::Level, store::View,
+    time::LogTime,
+};
 
 /// A log of encoded commands, and this node's view of its cluster.
 pub trait Log: Send + Sync + 'static {
@@ -57,6 +60,22 @@ pub trait Log: Send + Sync + 'static {
     /// Entries that this node must still apply after its start or an absence, before it is ready.
     fn entries_to_catch_up(&self) -> u64 {
         0
+    }
+
+    /// Which cluster this is. `None` below feature level 5, and until a new node has caught up.
+    fn cluster(&self) -> Option<ClusterIdentity> {
+        None
+    }
+
+    /// Why this node must not be used now, as sentences for operators: its disk hangs, or its data
+    /// is not the cluster's. It is then unready, and takes no copies of files.
+    fn reason_to_stand_aside(&self) -> Option<String> {
+        None
+    }
+
+    /// Whether the cluster's disks are full, so that only what frees space should be submitted.
+    fn is_out_of_space(&self) -> bool {
+        false
     }
 
     /// Whether a command has panicked in this cluster. Clients and timers may submit it again, so

@@ -214,11 +214,18 @@ impl Control {
 
     /// Without a leader joins fail, but an election is no reason to send clients elsewhere.
     fn readiness(&self) -> Result<Answer, NodeError> {
-        let message = match (self.other_nodes.leaderless(), self.log.entries_to_catch_up()) {
-            (false, 0) => return Ok(Answer::Done),
-            (false, entries) => format!("the node is catching up: {entries} log entries to go"),
-            (true, _) => "the node reaches no leader with a quorum".to_owned(),
-        };
+        let sickness = self.log.reason_to_stand_aside();
+        let message =
+            match (sickness, self.other_nodes.leaderless(), self.log.entries_to_catch_up()) {
+                (None, false, 0) => return Ok(Answer::Done),
+                (Some(reason), ..) => {
+                    format!("the node stands aside. {}", reason.trim_end_matches('.'))
+                }
+                (None, false, entries) => {
+                    format!("the node is catching up: {entries} log entries to go")
+                }
+                (None, true, _) => "the node reaches no leader with a quorum".to_owned(),
+            };
         let retry = Retry::After(READY_RETRY_AFTER);
         Err(NodeError { code: ErrorCode::NoLeader, message, retry })
     }

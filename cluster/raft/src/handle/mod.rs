@@ -1,6 +1,7 @@
 //! Cluster handle: the API for proposals, reads and membership.
 
 mod addresses;
+mod integrity;
 mod level;
 
 use std::{
@@ -15,7 +16,6 @@ use mesh::{Mesh, QuicTransport, RpcClient, Service};
 use proto::{id::NodeId, level::Level, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
-    task::JoinSet,
     time::{Instant, timeout_at},
 };
 
@@ -23,6 +23,7 @@ use crate::{
     ProposeError,
     addresses::AddressBook,
     clock,
+    integrity::{checkup::Checkups, upkeep::Upkeep},
     log::Log,
     log_time::ClusterClock,
     member::{Member, Role, node_id},
@@ -34,6 +35,7 @@ use crate::{
     read_index::{Freshness, read_index},
     store::{Flusher, Store, StoreError},
     upgrade::Upgrader,
+    vital_tasks::VitalTasks,
     watches::ClusterWatches,
 };
 
@@ -47,7 +49,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Tasks and threads to stop at shutdown.
 pub(crate) struct ClusterTasks {
-    pub(crate) tasks: JoinSet<()>,
+    pub(crate) tasks: VitalTasks,
     pub(crate) applier: WorkerHandle,
     pub(crate) flusher: Flusher,
 }
@@ -88,6 +90,8 @@ pub(crate) struct ClusterInner {
     pub(crate) stopping: AtomicBool,
     pub(crate) running: Mutex<Option<ClusterTasks>>,
     pub(crate) clock: Arc<ClusterClock>,
+    pub(crate) upkeep: Arc<Upkeep>,
+    pub(crate) checkups: Arc<Checkups>,
 }
 
 /// The cluster as one node sees it. Cheap to clone.

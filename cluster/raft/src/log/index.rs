@@ -1,8 +1,10 @@
 //! Log index: the location of each entry, in memory or at an offset of a segment.
 
-use std::{collections::VecDeque, fs::File, io, path::PathBuf, sync::Arc};
+use std::{collections::VecDeque, fs::File, io, path::PathBuf, sync::Arc, time::Instant};
 
-use super::{Entry, EntryId, Vote, WalStats};
+use proto::cluster::ClusterId;
+
+use super::{Entry, EntryId, Vote, WalStats, verify::DamagedEntry};
 
 /// An entry in memory and the append that brought it, counted from 1.
 struct Recent {
@@ -39,6 +41,10 @@ pub(super) struct Index {
     pub(super) committed: Option<EntryId>,
     pub(super) purged: Option<EntryId>,
     pub(super) last: Option<EntryId>,
+    pub(super) cluster: Option<ClusterId>,
+    pub(super) damaged: Option<DamagedEntry>,
+    /// When the writer began the group that it is writing, by the machine's clock.
+    pub(super) writing_since: Option<Instant>,
     pub(super) metrics: WalStats,
     pub(super) segments: VecDeque<SegmentIndex>,
     recent: VecDeque<Recent>,
@@ -119,6 +125,12 @@ impl Index {
             }
         }
         EntryLocation::Absent
+    }
+
+    /// The segment that has an entry.
+    pub(super) fn path_of(&self, index: u64) -> Option<PathBuf> {
+        let has_it = |segment: &&SegmentIndex| (segment.first..segment.end()).contains(&index);
+        self.segments.iter().rfind(has_it).map(|segment| segment.path.clone())
     }
 
     /// Notes where an entry was written, in the last segment.

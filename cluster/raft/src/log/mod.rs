@@ -7,34 +7,47 @@
 //! contents are unknown.
 //!
 //! Opening reads only the newest segments, and a summary of each older one. Corruption in an older
-//! entry is found when that entry is read.
+//! entry is found when that entry is read, or by the scrub (`verify`). `salvage` makes a new log of
+//! what a damaged one still has.
 
 mod index;
 mod record;
 mod recover;
+mod salvage;
 mod segment;
 mod summary;
 #[cfg(test)]
 mod tests;
+mod verify;
 mod wal_writer;
 
 use std::{
-    fs, io,
+    fs::File,
+    io,
     ops::Range,
     path::{Path, PathBuf},
     sync::Arc,
+    time::Duration,
 };
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
+use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
 use self::{index::Index, wal_writer::WalWriter};
+pub(crate) use self::{
+    salvage::{Salvage, quarantine_path, salvage, write_replacement},
+    segment::lock,
+};
 use crate::{clock::TimeSource, queue_worker};
 
 /// Requests that wait for the writer before `append` waits too.
 const REQUESTS_MAX: usize = 4096;
+
+/// Has the index of an entry that did not read back.
+const SUSPECT_FILE: &str = "SUSPECT";
 
 /// An entry's id: the leader that wrote it, and its index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -47,8 +60,8 @@ pub struct EntryId {
     pub index: u64,
 }
 
-/// This node's persisted raft vote.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// This node's persisted raft vote. Votes are ordered as raft orders them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Vote {
     /// The term voted in.
     pub term: u64,
@@ -113,17 +126,16 @@ pub enum LogError {
         /// The lock file.
         path: PathBuf,
     },
-    /// Something that was durable once does not read back. Replace this node: its peers hold the
-    /// entries.
-    #[error("{path} is damaged at byte {offset} before a durable position; replace this node")]
+    /// Something that was durable once does not read back.
+    #[error("{path} is damaged at byte {offset}")]
     Damaged {
         /// Which segment.
         path: PathBuf,
         /// The byte offset.
         offset: usize,
     },
-    /// Records read well but do not fit together. Replace this node: its peers hold the entries.
-    #[error("{path} does not continue the log at byte {offset}; replace this node")]
+    /// Records read well but do not fit together.
+    #[error("{path} does not continue the log at byte {offset}")]
     Gap {
         /// Which segment.
         path: PathBuf,
@@ -141,6 +153,9 @@ pub(crate) enum Request {
     Committed,
     Truncate { since: u64, last: Option<EntryId>, done: DurableCallback },
     Purge { upto: EntryId, done: DurableCallback },
+    Claim(ClusterId),
+    Roll { done: DurableCallback },
+    Probe,
     Close { done: DurableCallback },
 }
 
@@ -156,6 +171,7 @@ pub struct WalStats {
 }
 
 pub(crate) struct LogInner {
+    dir: PathBuf,
     index: Mutex<Index>,
 }
 
@@ -179,24 +195,65 @@ impl Log {
     /// # Errors
     /// [`LogError`], see its variants.
     pub fn open(dir: &Path, options: Options) -> Result<Self, LogError> {
-        Self::open_on(TimeSource::Machine, dir, options)
+        Self::open_locked(TimeSource::Machine, dir, options, lock(dir)?)
     }
 
-    /// As [`Log::open`], for a node that runs on `time`.
-    pub(crate) fn open_on(
+    /// As [`Log::open`], for a node that runs on `time` and has taken the [`lock`].
+    pub(crate) fn open_locked(
         time: TimeSource,
         dir: &Path,
         options: Options,
+        lock: File,
     ) -> Result<Self, LogError> {
         let at = |source| LogError::Io { path: dir.to_owned(), source };
-        fs::create_dir_all(dir).map_err(at)?;
-        let lock = segment::lock(dir)?;
+        salvage::adopt_replacement(dir).map_err(at)?;
         let (index, writer) = recover::recover(dir, options)?;
-        let shared = Arc::new(LogInner { index: Mutex::new(index) });
+        let shared = Arc::new(LogInner { dir: dir.to_owned(), index: Mutex::new(index) });
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let committer = WalWriter::new(Arc::clone(&shared), queue, writer, lock);
+
+        let log = Self { shared, requests };
+        log.read_mark().map_err(at)?;
         queue_worker::spawn("log", time, committer).map_err(at)?;
-        Ok(Self { shared, requests })
+        Ok(log)
+    }
+
+    /// The cluster that the log belongs to, if it says so.
+    pub(crate) fn cluster(&self) -> Option<ClusterId> {
+        self.shared.index().cluster
+    }
+
+    /// Writes whose log this is, unless it says so already. It may block.
+    pub(crate) fn claim(&self, cluster: ClusterId) -> io::Result<()> {
+        let known = self.cluster();
+        match known {
+            Some(known) if known == cluster => Ok(()),
+            Some(_) => Err(io::Error::other("the log belongs to another cluster than the rows")),
+            None => {
+                self.shared.index().cluster = Some(cluster);
+                self.requests.blocking_send(Request::Claim(cluster)).map_err(stopped)
+            }
+        }
+    }
+
+    /// Begins a new segment, so that a purge can remove the one that was written to.
+    pub(crate) async fn roll(&self) -> io::Result<()> {
+        let (done, rolled) = oneshot::channel();
+        let done = Box::new(move |outcome| drop(done.send(outcome)));
+        self.requests.send(Request::Roll { done }).await.map_err(stopped)?;
+        rolled.await.map_err(stopped)?
+    }
+
+    /// Has the writer use the disk, so that [`Self::stalled_for`] also tells of an idle log.
+    pub(crate) fn probe(&self) {
+        // A full queue has work enough.
+        let _full = self.requests.try_send(Request::Probe);
+    }
+
+    /// How long the write that is under way has taken so far.
+    pub(crate) fn stalled_for(&self) -> Duration {
+        let since = self.shared.index().writing_since;
+        since.map_or(Duration::ZERO, |since| TimeSource::Machine.monotonic() - since)
     }
 
     /// Appends entries that follow the last one. They can be read at once; `done` is called when
@@ -309,7 +366,8 @@ impl Log {
                 index::EntryLocation::Absent => break,
                 index::EntryLocation::Memory(entry) => entry,
                 index::EntryLocation::Disk { file, offset } => {
-                    segment::read_entry(&file, offset, index)?
+                    segment::read_entry(&file, offset, index)
+                        .map_err(|_| self.note_damage(index))?
                 }
             };
             bytes = bytes.saturating_add(entry.payload.len());

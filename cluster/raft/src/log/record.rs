@@ -5,6 +5,8 @@
 //! durable when the record was written: a valid record proves that everything before its `synced`
 //! was on disk once, so corruption there is not a torn tail.
 
+use proto::cluster::ClusterId;
+
 use super::{EntryId, Vote};
 
 pub(crate) const HEADER_BYTES: usize = 40;
@@ -27,6 +29,8 @@ pub(crate) enum Kind {
     Truncate = 7,
     /// Entries up to and with `index` are gone.
     Purge = 8,
+    /// The payload is the id of the cluster whose log this is. From feature level 5 on.
+    Cluster = 9,
 }
 
 impl Kind {
@@ -40,6 +44,7 @@ impl Kind {
             6 => Self::Committed,
             7 => Self::Truncate,
             8 => Self::Purge,
+            9 => Self::Cluster,
             _ => return None,
         })
     }
@@ -66,6 +71,11 @@ pub(crate) struct Record<'a> {
 impl Record<'_> {
     pub(crate) const fn bytes(&self) -> usize {
         HEADER_BYTES.saturating_add(self.payload.len())
+    }
+
+    /// The id in a record of the kind [`Kind::Cluster`].
+    pub(crate) fn cluster(&self) -> Option<ClusterId> {
+        self.payload.try_into().ok().map(ClusterId)
     }
 
     pub(crate) fn encode(&self, into: &mut Vec<u8>) {
@@ -109,18 +119,19 @@ pub(crate) fn decode(bytes: &[u8]) -> RecordAt<'_> {
 pub(crate) fn proof_behind(bytes: &[u8], damaged_at: usize) -> Option<usize> {
     let mut from = damaged_at;
     loop {
-        let rest = bytes.get(from..)?;
-        let hit = memchr::memmem::find(rest, &MAGIC)?;
-        let magic_at = from.checked_add(hit)?;
-        let at = magic_at.checked_sub(MAGIC_AT);
-        if let Some(at) = at.filter(|at| *at > damaged_at)
-            && let Some(found) = bytes.get(at..).and_then(record)
-            && usize::try_from(found.synced).is_ok_and(|synced| synced > damaged_at)
-        {
+        let (at, found) = next_behind(bytes, from)?;
+        if usize::try_from(found.synced).is_ok_and(|synced| synced > damaged_at) {
             return Some(at);
         }
-        from = magic_at.checked_add(1)?;
+        from = at;
     }
+}
+
+/// Finds the first record that begins behind an offset.
+pub(crate) fn next_behind(bytes: &[u8], offset: usize) -> Option<(usize, Record<'_>)> {
+    let first = offset.checked_add(1)?;
+    let hits = memchr::memmem::find_iter(bytes.get(first.checked_add(MAGIC_AT)?..)?, &MAGIC);
+    hits.map(|hit| first + hit).find_map(|at| Some((at, record(bytes.get(at..)?)?)))
 }
 
 fn record(bytes: &[u8]) -> Option<Record<'_>> {

@@ -11,7 +11,7 @@ use super::{
     LogError, Options, Vote,
     index::{Index, SegmentIndex},
     record::{self, Kind, Record, RecordAt},
-    segment::{self, Head, Segment},
+    segment::{self, HEAD_BYTES_MAX, Head, Segment},
     summary::{self, SegmentSummary},
     wal_writer::Writer,
 };
@@ -40,8 +40,9 @@ pub(super) fn recover(dir: &Path, options: Options) -> Result<(Index, Writer), L
     let segment = match open {
         Some(segment) => segment,
         None => {
-            let segment =
-                Segment::create(dir, 0, options.segment_bytes, &Head::default()).map_err(at)?;
+            let size = segment::size_for(dir, options.segment_bytes, 0);
+            let first_records = segment::first_records(&Head::default(), None).map_err(at)?;
+            let segment = Segment::create(dir, 0, size, &first_records).map_err(at)?;
             index.segments.push_back(listed(&segment));
             segment
         }
@@ -56,7 +57,8 @@ pub(super) fn recover(dir: &Path, options: Options) -> Result<(Index, Writer), L
     }
     summary::remove_stale(dir, &segment.path).map_err(at)?;
     let durable = segment.position;
-    Ok((index, Writer { dir: dir.to_owned(), options, segment, durable, head }))
+    let cluster = index.cluster;
+    Ok((index, Writer { dir: dir.to_owned(), options, segment, durable, head, cluster }))
 }
 
 pub(super) fn listed(segment: &Segment) -> SegmentIndex {
@@ -147,17 +149,26 @@ impl Replay {
     ) -> Result<Segment, LogError> {
         let path = segment::path(dir, number);
         let at = |source| LogError::Io { path: path.clone(), source };
-        let (file, bytes) = segment::read_whole(&path).map_err(at)?;
-        let size = options.segment_bytes.max(bytes.len());
+        let (file, mut bytes) = segment::read_whole(&path).map_err(at)?;
+        let is_cut_short = segment::is_cut_short(bytes.len(), options.segment_bytes);
+        if is_cut_short {
+            // A copy that leaves out the zeros at the end has lost nothing.
+            bytes.resize(bytes.len().saturating_add(HEAD_BYTES_MAX), 0);
+        }
+        let size = if is_cut_short {
+            segment::size_for(dir, options.segment_bytes, bytes.len())
+        } else {
+            bytes.len()
+        };
         let mut segment = Segment { number, path: path.clone(), file, position: 0, size };
         let is_first = self.index.segments.is_empty();
         self.index.segments.push_back(listed(&segment));
         let damage = self.records(&bytes, is_first, &mut segment)?;
         let durable_behind = record::proof_behind(&bytes, segment.position).is_some();
-        if durable_behind || (damage && !is_last) {
+        if durable_behind || (damage && (is_cut_short || !is_last)) {
             return Err(LogError::Damaged { path, offset: segment.position });
         }
-        if is_last && (damage || bytes.len() < options.segment_bytes) {
+        if is_last && (damage || is_cut_short) {
             segment.cut().map_err(at)?;
         }
         if is_last {
@@ -207,6 +218,10 @@ impl Replay {
                 *head = stored;
             }
             Kind::Vote => head.vote = Some(Vote::from_id(record.id)),
+            Kind::Cluster => {
+                let earlier = std::mem::replace(&mut self.index.cluster, record.cluster());
+                return earlier.is_none() || earlier == self.index.cluster;
+            }
             Kind::Committed => head.committed = Some(record.id),
             Kind::Blank | Kind::Normal | Kind::Membership => {
                 let next = head.last.map_or(0, |last| last.index.saturating_add(1));

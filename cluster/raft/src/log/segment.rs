@@ -9,16 +9,22 @@ use std::{
 };
 
 use bytes::Bytes;
+use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
 
 use super::{
     Entry, EntryId, EntryKind, LogError, Vote,
     record::{self, HEADER_BYTES, Kind, PAYLOAD_BYTES_MAX, Record, RecordAt},
 };
-use crate::file::sync_dir;
+use crate::file::{free_bytes, sync_dir};
 
 /// Room for the first record of a segment.
 pub(super) const HEAD_BYTES_MAX: usize = 4096;
+
+/// A segment that is smaller than usual has a multiple of this size.
+pub(super) const SIZE_STEP: usize = 1 << 20;
+/// A new segment takes at most this share of the free space.
+const FREE_PER_SEGMENT: u64 = 4;
 
 /// What the log knew when a segment was begun, so that older segments can be unlinked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,10 +48,15 @@ pub(super) struct Segment {
 
 impl Segment {
     /// Makes the file, allocates it, writes its head, and makes both file and name durable.
-    pub(super) fn create(dir: &Path, number: u64, size: usize, head: &Head) -> io::Result<Self> {
+    pub(super) fn create(
+        dir: &Path,
+        number: u64,
+        size: usize,
+        first_records: &[u8],
+    ) -> io::Result<Self> {
         let path = path(dir, number);
         let file = OpenOptions::new().read(true).write(true).create_new(true).open(&path)?;
-        match Self::begin(file, &path, number, size, head) {
+        match Self::begin(file, &path, number, size, first_records) {
             Ok(segment) => {
                 sync_dir(dir)?;
                 Ok(segment)
@@ -58,13 +69,9 @@ impl Segment {
         }
     }
 
-    fn begin(file: File, path: &Path, number: u64, size: usize, head: &Head) -> io::Result<Self> {
+    fn begin(file: File, path: &Path, number: u64, size: usize, bytes: &[u8]) -> io::Result<Self> {
         allocate(&file, size)?;
-        let payload = postcard::to_stdvec(head).map_err(io::Error::other)?;
-        let mut bytes = Vec::new();
-        Record { kind: Kind::Head, id: EntryId::default(), synced: 0, payload: &payload }
-            .encode(&mut bytes);
-        file.write_all_at(&bytes, 0)?;
+        file.write_all_at(bytes, 0)?;
         file.sync_all()?;
         let position = bytes.len();
         Ok(Self { number, path: path.to_owned(), file: Arc::new(file), position, size })
@@ -97,6 +104,35 @@ impl Segment {
     }
 }
 
+/// What a segment begins with.
+pub(super) fn first_records(head: &Head, cluster: Option<ClusterId>) -> io::Result<Vec<u8>> {
+    let payload = postcard::to_stdvec(head).map_err(io::Error::other)?;
+    let head = Record { kind: Kind::Head, id: EntryId::default(), synced: 0, payload: &payload };
+
+    let mut bytes = Vec::new();
+    head.encode(&mut bytes);
+    if let Some(ClusterId(id)) = cluster {
+        Record { kind: Kind::Cluster, payload: &id, ..head }.encode(&mut bytes);
+    }
+    Ok(bytes)
+}
+
+/// The size of a new segment with room for `needed` bytes. It is smaller than `usual` on a disk
+/// that is nearly full, so that the log still takes the commands which free space.
+pub(super) fn size_for(dir: &Path, usual: usize, needed: usize) -> usize {
+    let share = free_bytes(dir).map_or(u64::MAX, |free| free / FREE_PER_SEGMENT);
+    let share = usize::try_from(share).unwrap_or(usize::MAX);
+    let needed = needed.saturating_add(HEAD_BYTES_MAX);
+    let reduced = (share - share % SIZE_STEP).max(needed.next_multiple_of(SIZE_STEP));
+    usual.max(needed).min(reduced)
+}
+
+/// Whether a file has a length that no segment is made with. A crash does not shorten one, because
+/// its space is allocated first.
+pub(super) const fn is_cut_short(length: usize, usual: usize) -> bool {
+    length < usual && !length.is_multiple_of(SIZE_STEP)
+}
+
 /// Reserves the file's space, so that a full disk is met when a segment begins and syncs need no
 /// new size.
 fn allocate(file: &File, size: usize) -> io::Result<()> {
@@ -108,8 +144,9 @@ fn allocate(file: &File, size: usize) -> io::Result<()> {
     }
 }
 
-/// Holds the folder until the file is dropped.
-pub(super) fn lock(dir: &Path) -> Result<File, LogError> {
+/// Holds the folder until the file and its clones are dropped. It is made if it is missing.
+pub(crate) fn lock(dir: &Path) -> Result<File, LogError> {
+    fs::create_dir_all(dir).map_err(|source| LogError::Io { path: dir.to_owned(), source })?;
     let path = dir.join("LOCK");
     let at = |source| LogError::Io { path: path.clone(), source };
     let file = OpenOptions::new().create(true).append(true).open(&path).map_err(at)?;
@@ -153,12 +190,7 @@ pub(super) fn read_head(path: &Path) -> Option<Head> {
 
 /// Reads one entry back and checks that it is the one asked for.
 pub(super) fn read_entry(file: &File, offset: u32, index: u64) -> io::Result<Entry> {
-    let damaged = || {
-        io::Error::new(
-            io::ErrorKind::InvalidData,
-            format!("log entry {index} is corrupt; replace this node"),
-        )
-    };
+    let damaged = || io::Error::from(io::ErrorKind::InvalidData);
     let mut bytes = vec![0; HEADER_BYTES];
     file.read_exact_at(&mut bytes, u64::from(offset))?;
     let length = bytes.get(4..8).and_then(|length| length.first_chunk());
@@ -180,7 +212,12 @@ pub(super) const fn entry_kind(kind: Kind) -> Option<EntryKind> {
         Kind::Blank => Some(EntryKind::Blank),
         Kind::Normal => Some(EntryKind::Normal),
         Kind::Membership => Some(EntryKind::Membership),
-        Kind::Head | Kind::Vote | Kind::Committed | Kind::Truncate | Kind::Purge => None,
+        Kind::Head
+        | Kind::Vote
+        | Kind::Committed
+        | Kind::Truncate
+        | Kind::Purge
+        | Kind::Cluster => None,
     }
 }
 

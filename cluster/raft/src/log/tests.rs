@@ -214,15 +214,21 @@ fn written(groups: u64) -> (TempDir, Vec<usize>) {
 }
 
 #[test]
-fn a_log_cut_at_any_byte_keeps_every_group_before_the_cut() {
+fn a_file_that_ends_within_a_record_is_refused_and_any_other_keeps_what_it_has() {
     let (dir, ends) = written(4);
     let path = &segments(dir.path())[0];
     let whole = fs::read(path).unwrap();
-    for cut in 0..=ends[3] {
+    let mut opened = 0;
+    for cut in ends[0]..=ends[3] {
         let copy = copy(dir.path());
         let cut_path = &segments(copy.path())[0];
         fs::write(cut_path, &whole[..cut]).unwrap();
-        let log = Log::open(copy.path(), SMALL).unwrap();
+        let log = match Log::open(copy.path(), SMALL) {
+            Err(LogError::Damaged { .. }) if !ends.contains(&cut) => continue,
+            log => log.unwrap(),
+        };
+        opened += 1;
+
         let entries = all(&log);
         let groups = ends.iter().filter(|end| **end <= cut).count();
         assert!(entries.len() >= groups * 2, "cut at {cut}: {} entries", entries.len());
@@ -231,6 +237,43 @@ fn a_log_cut_at_any_byte_keeps_every_group_before_the_cut() {
         let again = Log::open(copy.path(), SMALL).unwrap();
         assert_eq!(all(&again).len(), entries.len() + 1, "cut at {cut}, appended, opened again");
     }
+    assert_eq!(opened, 7, "only the ends of records");
+}
+
+#[test]
+fn the_entries_behind_the_rows_are_salvaged_unless_the_damage_may_have_taken_one() {
+    let (dir, ends) = written(4);
+    let whole = fs::read(&segments(dir.path())[0]).unwrap();
+    // Entries 2 and 3 are the second group. The rows have come as far as entry 3.
+    let base = entry(1, 3, 0).id;
+    let tail: Vec<_> =
+        (4..8).map(|index| entry(1, index, if index % 2 == 0 { 30 } else { 50 })).collect();
+
+    for at in 0..ends[2] {
+        let copy = copy(dir.path());
+        let mut bytes = whole.clone();
+        bytes[at] ^= 0x10;
+        fs::write(&segments(copy.path())[0], bytes).unwrap();
+
+        let saved = super::salvage(copy.path(), SMALL, Some(base)).unwrap();
+        assert_eq!(saved.tail.as_ref(), Some(&tail).filter(|_| at < ends[1]), "flipped at {at}");
+    }
+}
+
+#[test]
+fn a_replacement_begins_behind_the_rows_and_leaves_the_old_log_beside_it() {
+    let (parent, (dir, _)) = (tempfile::tempdir().unwrap(), written(4));
+    let path = parent.path().join("log");
+    fs::rename(dir.path(), &path).unwrap();
+    let base = Some(entry(1, 3, 0).id);
+    let saved = super::salvage(&path, SMALL, base).unwrap();
+    let tail = saved.tail.clone().unwrap();
+    super::write_replacement(&path, base, saved).unwrap();
+
+    let log = Log::open(&path, SMALL).unwrap();
+    assert_eq!((log.bounds().0, all(&log)), (base, tail));
+    assert_eq!(log.vote(), Some(Vote { term: 1, node: 1, committed: true }));
+    assert_eq!(segments(&super::quarantine_path(&path)).len(), 1);
 }
 
 #[test]
@@ -315,7 +358,11 @@ fn an_old_entry_is_checked_when_it_is_read_and_not_at_the_start() {
     let log = Log::open(dir.path(), SMALL).unwrap();
     assert_eq!(log.read(8..40, usize::MAX).unwrap().len(), 32);
     let error = log.read(0..40, usize::MAX).unwrap_err();
-    assert_eq!(error.to_string(), "log entry 7 is corrupt; replace this node");
+    assert!(error.to_string().contains("1.log is damaged at entry 7"), "{error}");
+    close(&log);
+
+    let again = Log::open(dir.path(), SMALL).unwrap();
+    assert_eq!(again.damaged_entry().map(|entry| entry.index), Some(7));
 }
 
 #[test]

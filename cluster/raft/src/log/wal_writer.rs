@@ -10,16 +10,17 @@ use std::{
 };
 
 use bytes::Bytes;
+use proto::cluster::ClusterId;
 use tokio::sync::mpsc;
 
 use super::{
     DurableCallback, Entry, EntryId, LogInner, Options, Request, Vote,
     record::{HEADER_BYTES, Kind, Record},
     recover,
-    segment::{self, HEAD_BYTES_MAX, Head, Segment},
+    segment::{self, Head, Segment},
     summary::{self, SegmentSummary},
 };
-use crate::queue_worker::QueueWorker;
+use crate::{clock::TimeSource, queue_worker::QueueWorker};
 
 /// A group ends when it has this many bytes, so that its first writers do not wait for its last.
 const GROUP_BYTES_MAX: usize = 4 << 20;
@@ -45,6 +46,7 @@ pub(super) struct Writer {
     /// How much of the segment is durable.
     pub(super) durable: usize,
     pub(super) head: Head,
+    pub(super) cluster: Option<ClusterId>,
 }
 
 /// One thing to write, or to do when everything before it is written.
@@ -61,6 +63,11 @@ struct Group {
     bytes: usize,
     callbacks: Vec<DurableCallback>,
     must_sync: bool,
+    /// It begins a new segment.
+    rolls: bool,
+    /// It writes even if it has no records.
+    probes: bool,
+    cluster: Option<ClusterId>,
     closes: bool,
 }
 
@@ -121,8 +128,9 @@ impl WalWriter {
                 | Request::Vote { done, .. }
                 | Request::Truncate { done, .. }
                 | Request::Purge { done, .. }
+                | Request::Roll { done }
                 | Request::Close { done } => done(failed()),
-                Request::Committed => {}
+                Request::Committed | Request::Claim(_) | Request::Probe => {}
             }
         }
     }
@@ -132,7 +140,11 @@ impl WalWriter {
         let mut head = self.writer.head;
         // Looked at first: what is committed by now was appended before, so it is in this group or
         // an earlier one.
-        let committed = self.shared.index().committed;
+        let committed = {
+            let mut index = self.shared.index();
+            index.writing_since = Some(TimeSource::Machine.monotonic());
+            index.committed
+        };
         group.take(first, &mut head);
         while !group.closes
             && group.requests < GROUP_MAX
@@ -144,6 +156,7 @@ impl WalWriter {
         group.note_committed(committed, &mut head);
         let outcome = self.write(&group).map(|offsets| {
             self.writer.head = head;
+            self.writer.cluster = group.cluster.or(self.writer.cluster);
             self.finish(&group, &offsets);
         });
         (group, outcome)
@@ -151,7 +164,10 @@ impl WalWriter {
 
     /// Writes and syncs; returns where each record begins.
     fn write(&mut self, group: &Group) -> io::Result<Vec<u32>> {
-        if self.writer.segment.position.saturating_add(group.bytes) > self.writer.segment.size {
+        // A probe writes a zero behind the last record, where there is one already.
+        let group_bytes = group.bytes.max(usize::from(group.probes));
+        let end = self.writer.segment.position.saturating_add(group_bytes);
+        if group.rolls || end > self.writer.segment.size {
             self.roll(group.bytes)?;
         }
         let writer = &mut self.writer;
@@ -169,8 +185,9 @@ impl WalWriter {
                 Record { kind: *kind, id: *id, synced, payload }.encode(bytes);
             }
         }
+        bytes.resize(group_bytes, 0);
         writer.segment.file.write_all_at(bytes, base as u64)?;
-        writer.segment.position = base.saturating_add(bytes.len());
+        writer.segment.position = base.saturating_add(group.bytes);
         if group.must_sync {
             writer.segment.file.sync_data()?;
             writer.durable = writer.segment.position;
@@ -183,9 +200,10 @@ impl WalWriter {
     fn roll(&mut self, group_bytes: usize) -> io::Result<()> {
         let writer = &mut self.writer;
         writer.segment.file.sync_data()?;
-        let size = writer.options.segment_bytes.max(group_bytes.saturating_add(HEAD_BYTES_MAX));
+        let size = segment::size_for(&writer.dir, writer.options.segment_bytes, group_bytes);
         let number = writer.segment.number.saturating_add(1);
-        let next = Segment::create(&writer.dir, number, size, &writer.head)?;
+        let first_records = segment::first_records(&writer.head, writer.cluster)?;
+        let next = Segment::create(&writer.dir, number, size, &first_records)?;
         let full = std::mem::replace(&mut writer.segment, next);
         writer.durable = writer.segment.position;
 
@@ -222,9 +240,13 @@ impl WalWriter {
                 }
                 Kind::Truncate => index.disk_truncate(id.index),
                 Kind::Purge => gone.extend(index.disk_forget(id.index)),
-                Kind::Head | Kind::Vote | Kind::Committed => {}
+                Kind::Head | Kind::Vote | Kind::Committed | Kind::Cluster => {}
             }
         }
+        if let Some(purged) = self.writer.head.purged.filter(|_| group.rolls) {
+            gone.extend(index.disk_forget(purged.index));
+        }
+        index.writing_since = None;
         index.metrics.syncs = index.metrics.syncs.saturating_add(u64::from(group.must_sync));
         index.metrics.bytes = index.metrics.bytes.saturating_add(group.bytes as u64);
         if let Some(last) = index.segments.back_mut() {
@@ -271,6 +293,19 @@ impl Group {
                 self.record(Kind::Purge, upto, Bytes::new());
                 head.purge(upto);
                 self.durably(done);
+            }
+            Request::Claim(cluster) => {
+                self.record(Kind::Cluster, EntryId::default(), cluster.0.to_vec().into());
+                self.cluster = Some(cluster);
+                self.must_sync = true;
+            }
+            Request::Roll { done } => {
+                self.rolls = true;
+                self.durably(done);
+            }
+            Request::Probe => {
+                self.probes = true;
+                self.must_sync = true;
             }
             Request::Close { done } => {
                 self.closes = true;

@@ -13,6 +13,7 @@ use super::types::{
     stored_vote,
 };
 use crate::{
+    integrity::condition::NodeCondition,
     level::{self, LocalLevel},
     log::{DurableCallback, Log},
 };
@@ -25,11 +26,12 @@ const READ_BYTES_MAX: usize = 2 << 20;
 pub(crate) struct LogStore {
     log: Log,
     level: Arc<LocalLevel>,
+    condition: Arc<NodeCondition>,
 }
 
 impl LogStore {
-    pub(crate) const fn new(log: Log, level: Arc<LocalLevel>) -> Self {
-        Self { log, level }
+    pub(crate) fn new(level: Arc<LocalLevel>, condition: Arc<NodeCondition>) -> Self {
+        Self { log: condition.log.clone(), level, condition }
     }
 
     /// Marks the data before a raise enters the log: after a crash, an older program would replay
@@ -91,7 +93,16 @@ impl RaftLogReader<Types> for LogStore {
         start: u64,
         end: u64,
     ) -> Result<Vec<RaftEntry>, io::Error> {
-        self.read(start, end, READ_BYTES_MAX).await
+        // This reads for other nodes, and an error would stop a leader whose rows are sound. It
+        // gives nothing instead: the stream then fails, until a snapshot has replaced the entry.
+        let is_damaged = || self.log.damaged_entry().is_some_and(|damaged| damaged.index >= start);
+        if !is_damaged() {
+            match self.read(start, end, READ_BYTES_MAX).await {
+                Err(_) if is_damaged() => self.condition.upkeep_wanted.notify_one(),
+                entries => return entries,
+            }
+        }
+        Ok(Vec::new())
     }
 
     async fn read_vote(&mut self) -> Result<Option<RaftVote>, io::Error> {

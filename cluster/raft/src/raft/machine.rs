@@ -17,6 +17,7 @@ use openraft::{
 };
 use parking_lot::{Mutex, MutexGuard};
 use proto::{
+    cluster::ClusterIdentity,
     id::NodeId,
     level::Level,
     store::{Batch, Direction, ScanControl, View, after_prefix, space},
@@ -32,16 +33,16 @@ use crate::{
     AppliedCommand, Event, StateMachine, Unreadable,
     clock::TimeSource,
     error::ProposeError,
+    integrity::{cluster_id, condition::NodeCondition, sums::is_checkpoint},
     level::{Incompatible, LevelRow, LocalLevel},
     log_time::ClusterClock,
     member::{Member, node_id},
     pending_proposals::{Leadership, PendingProposals},
     queue_worker::{self, QueueWorker, WorkerHandle},
     skip::{CommandName, catch_panic},
-    store::{Store, StoreError, WriteBatch, row_file},
+    store::{POSITION_KEY, Store, StoreError, WriteBatch, row_file},
 };
 
-const APPLIED_KEY: &[u8] = &[space::CLUSTER, b'a'];
 const MEMBERSHIP_KEY: &[u8] = &[space::CLUSTER, b'm'];
 /// Ids that were ever given out: a wiped node must not come back under its old one.
 const USED_PREFIX: &[u8] = &[space::CLUSTER, b'u'];
@@ -54,7 +55,7 @@ type RaftSnapshot = Snapshot<CommittedLeader, u64, Member, SnapshotFile>;
 /// Reads what the stored rows have been brought to.
 pub(crate) fn header(view: &dyn View) -> Header {
     let (last, at) = view
-        .get(APPLIED_KEY)
+        .get(POSITION_KEY)
         .and_then(|value| postcard::from_bytes(&value).ok())
         .unwrap_or_default();
     let membership = view
@@ -65,7 +66,7 @@ pub(crate) fn header(view: &dyn View) -> Header {
 }
 
 fn put_position(batch: &mut Batch, header: &Header) -> postcard::Result<()> {
-    batch.put(APPLIED_KEY.to_vec(), postcard::to_stdvec(&(header.last, header.at))?);
+    batch.put(POSITION_KEY.to_vec(), postcard::to_stdvec(&(header.last, header.at))?);
     Ok(())
 }
 
@@ -145,6 +146,16 @@ pub(crate) struct ApplierParts<O> {
     pub(crate) live: Arc<AtomicBool>,
     pub(crate) level: Arc<LocalLevel>,
     pub(crate) clock: Arc<ClusterClock>,
+    pub(crate) condition: Arc<NodeCondition>,
+}
+
+impl<O> ApplierParts<O> {
+    fn publish_applied(&self, last: Option<LogId>) {
+        if let Some(last) = last {
+            self.condition.on_applied((types::id_of(last), self.store.totals().hash()));
+        }
+        self.applied.send_replace(last.map(|last| last.index));
+    }
 }
 
 struct Applier<M: StateMachine> {
@@ -200,6 +211,9 @@ impl<M: StateMachine> Applier<M> {
         let Self { machine, around, position, .. } = self;
         let level = around.store.read(LevelRow::read)?.level;
         around.level.enter(level)?;
+        if let Some(identity) = around.store.read(cluster_id::read)? {
+            around.condition.claim(identity.id)?;
+        }
         let restored = around.store.read(|view| catch_panic(|| machine.restore(view)))?;
         let restored = restored.unwrap_or_else(|message| Err(Unreadable(message)));
         restored.map_err(|Unreadable(reason)| around.level.stop(Incompatible::Rows(reason)))?;
@@ -214,7 +228,7 @@ impl<M: StateMachine> Applier<M> {
                 return Err(around.level.stop(Incompatible::NotSkipped(command)).into());
             }
         }
-        around.applied.send_replace(index);
+        around.publish_applied(position.get().last);
         Ok(())
     }
 
@@ -239,26 +253,11 @@ impl<M: StateMachine> Applier<M> {
                     EntryPayload::Normal(commands) => {
                         header.at = header.at.max(commands.at);
                         let index = entry.log_id.index;
-                        match commands.raises_to() {
-                            Some(to) if to > level => {
-                                around.level.enter(to)?;
-                                level = to;
-                                draft.take(LevelRow { level, index }.batch()?);
-                                tracing::info!(%level, index, "feature level raised");
-                            }
-                            Some(_) => {}
-                            None => {
-                                let place = Place { index, at: LogTime(header.at), level };
-                                run_commands(
-                                    machine,
-                                    around,
-                                    draft,
-                                    &mut events,
-                                    place,
-                                    &commands,
-                                )?;
-                            }
+                        if apply_own(around, draft, &mut level, index, &commands)? {
+                            continue;
                         }
+                        let place = Place { index, at: LogTime(header.at), level };
+                        run_commands(machine, around, draft, &mut events, place, &commands)?;
                     }
                 }
             }
@@ -268,12 +267,12 @@ impl<M: StateMachine> Applier<M> {
             Ok(events)
         })?;
         machine.on_visible(LogTime(header.at));
-        let index = header.last.map(|last| last.index);
+        let last = header.last;
         let leader = header.last.map(|last| *last.committed_leader_id());
         around.clock.on_applied(header.at);
         *position.get() = header;
         around.level.publish(level);
-        around.applied.send_replace(index);
+        around.publish_applied(last);
         if let Some(LeaderId { term, node_id: node }) = leader {
             around.pending.on_leader_change(Leadership { term, node });
         }
@@ -289,7 +288,7 @@ impl<M: StateMachine> Applier<M> {
         let header: Header = self.around.store.import(BufReader::new(File::open(&file.path)?))?;
         // From here on the rows are the snapshot's; keeping it last means that a crash in between
         // asks for it again.
-        self.around.snapshots.keep(&file.path, header.last)?;
+        self.around.snapshots.keep(&file.path, &header)?;
         let index = header.last.map(|last| last.index);
         *self.position.get() = header;
         // What was in the entries that the snapshot stands for ends as unknown when its time is up.
@@ -300,6 +299,32 @@ impl<M: StateMachine> Applier<M> {
         }
         Ok(())
     }
+}
+
+/// Applies an entry if it is one of the cluster's own, and returns whether it was.
+fn apply_own<O>(
+    around: &ApplierParts<O>,
+    draft: &mut WriteBatch<'_>,
+    level: &mut Level,
+    index: u64,
+    commands: &CommandBatch,
+) -> io::Result<bool> {
+    if let Some(to) = commands.raises_to() {
+        if to > *level {
+            around.level.enter(to)?;
+            *level = to;
+            draft.take(LevelRow { level: to, index }.batch()?);
+            tracing::info!(level = %to, index, "feature level raised");
+        }
+        return Ok(true);
+    }
+
+    let Some(id) = commands.names() else { return Ok(false) };
+    if cluster_id::read(draft).is_none() {
+        around.condition.claim(id)?;
+        draft.take(cluster_id::batch(&ClusterIdentity::new(id))?);
+    }
+    Ok(true)
 }
 
 /// Where in the log an entry stands.
@@ -386,6 +411,7 @@ impl RaftStateMachine<Types> for MachineHost {
             let mut round = vec![entry];
             let mut responders: Vec<_> = responder.into_iter().collect();
             while round.len() < ROUND_ENTRIES_MAX
+                && round.last().is_some_and(|last| !is_checkpoint(last.log_id.index))
                 && let Some(Some(next)) = entries.next().now_or_never()
             {
                 let (entry, responder) = next?;
@@ -417,6 +443,6 @@ impl RaftStateMachine<Types> for MachineHost {
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<RaftSnapshot>, io::Error> {
-        self.snapshots.current()
+        Ok(self.snapshots.current())
     }
 }

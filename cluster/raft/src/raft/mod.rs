@@ -66,6 +66,8 @@ pub(crate) fn config(timing: Timing) -> Result<Arc<openraft::Config>, openraft::
         // on in the same term: it would give the names of entries that followers hold to
         // others.
         enable_leader_restore: Some(false),
+        // A member that comes back with less than it acknowledged is caught up, and named.
+        allow_log_reversion: Some(true),
         // Snapshots are triggered by log size, see `compaction`.
         snapshot_policy: openraft::SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: ENTRIES_KEPT,

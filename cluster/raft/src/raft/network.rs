@@ -2,7 +2,10 @@
 
 use std::{
     future::Future,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -16,11 +19,13 @@ use openraft::{
     metrics::RaftServerMetrics,
     network::RPCOption,
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
+        StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+        VoteResponse,
     },
     type_config::alias::WatchReceiverOf,
 };
+use parking_lot::Mutex;
 use tokio::{
     fs::File,
     io::AsyncReadExt,
@@ -30,11 +35,13 @@ use tokio::{
 
 use super::{
     heartbeats::{Heartbeat, HeartbeatFilter},
-    snapshot::SnapshotFile,
-    types::{RaftVote, Types},
+    snapshot::{SnapshotFile, Snapshots},
+    types::{LogId, RaftVote, Types},
 };
 use crate::{
     clock,
+    integrity::{condition::NodeCondition, fault::DataFault},
+    log::Log,
     member::{Member, Role, node_id},
 };
 
@@ -52,6 +59,9 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 /// read, so it would ask again at once, and spin for as long as the link refuses at once.
 const REOPEN_AFTER: Duration = Duration::from_millis(50);
 
+/// The pause before a node is served again, while the upkeep replaces a damaged file.
+const MEND_PAUSE: Duration = Duration::from_millis(200);
+
 type CommittedLeader = openraft::type_config::alias::CommittedLeaderIdOf<Types>;
 
 /// Raft's view of the membership. It is set once raft is built, which needs its network first.
@@ -61,13 +71,19 @@ pub(crate) type ServerMetrics = Arc<OnceLock<WatchReceiverOf<Types, RaftServerMe
 pub(crate) struct Network {
     pub(crate) links: Arc<RpcClient>,
     pub(crate) metrics: ServerMetrics,
+    pub(crate) snapshots: Snapshots,
+    pub(crate) condition: Arc<NodeCondition>,
 }
 
 /// Speaks to one node.
 pub(crate) struct Client {
     links: Arc<RpcClient>,
     metrics: ServerMetrics,
+    snapshots: Snapshots,
+    condition: Arc<NodeCondition>,
     target: u64,
+    /// The last entry that the target is known to have had.
+    acknowledged: Arc<Mutex<Option<LogId>>>,
     /// Present in the client that carries heartbeats, one in each stream.
     heartbeats: Option<HeartbeatFilter>,
 }
@@ -76,8 +92,15 @@ impl RaftNetworkFactory<Types> for Network {
     type Network = Client;
 
     async fn new_client(&mut self, target: u64, _node: &Member) -> Client {
-        let metrics = Arc::clone(&self.metrics);
-        Client { links: Arc::clone(&self.links), metrics, target, heartbeats: None }
+        Client {
+            links: Arc::clone(&self.links),
+            metrics: Arc::clone(&self.metrics),
+            snapshots: self.snapshots.clone(),
+            condition: Arc::clone(&self.condition),
+            target,
+            acknowledged: Arc::default(),
+            heartbeats: None,
+        }
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Client {
@@ -96,6 +119,12 @@ fn rpc_error(error: LinkError) -> RPCError<Types> {
             RPCError::Network(NetworkError::new(&error))
         }
     }
+}
+
+/// Whether a request is empty because the log could not be read for it.
+fn is_held_up_by_damage(log: &Log, request: &AppendEntriesRequest<Types>) -> bool {
+    let is_behind = |damaged: u64| request.prev_log_id.is_none_or(|prev| prev.index < damaged);
+    request.entries.is_empty() && log.damaged_entry().is_some_and(|entry| is_behind(entry.index))
 }
 
 /// Ends a task when what needs it is dropped.
@@ -137,16 +166,45 @@ impl Client {
         self.links.call(node_id(self.target), service, question, patience).await.map_err(rpc_error)
     }
 
-    async fn send_snapshot(
-        &self,
-        vote: RaftVote,
-        file: SnapshotFile,
-    ) -> Result<SnapshotResponse<Types>, LinkError> {
-        let mut file = File::open(&file.path).await?;
+    /// Returns a function that sees each answer, and names a target that has lost entries.
+    fn reversion_check(&self) -> impl Fn(&StreamAppendResult<Types>) + use<> {
+        let acknowledged = Arc::clone(&self.acknowledged);
+        let condition = Arc::clone(&self.condition);
+        let node = node_id(self.target);
+        move |answer| {
+            let mut acknowledged = acknowledged.lock();
+            match answer {
+                Ok(matching) => *acknowledged = (*acknowledged).max(*matching),
+                Err(StreamAppendError::Conflict(missing)) => {
+                    if let Some(last) = acknowledged.take_if(|last| missing.index <= last.index) {
+                        condition
+                            .remember(DataFault::WentBackwards { node, acknowledged: last.index });
+                    }
+                }
+                Err(StreamAppendError::HigherVote(_)) => {}
+            }
+        }
+    }
+
+    /// The current snapshot, if it is sound: a damaged one would stop an older program.
+    async fn open_snapshot(&self) -> Result<File, LinkError> {
+        let (snapshots, cluster) = (self.snapshots.clone(), self.condition.log.cluster());
+        let opened = tokio::task::spawn_blocking(move || snapshots.open_verified(cluster)).await;
+        let file = opened.map_err(std::io::Error::other)?;
+        if file.is_err() {
+            self.condition.upkeep_wanted.notify_one();
+            sleep(MEND_PAUSE).await;
+        }
+        Ok(File::from_std(file?))
+    }
+
+    async fn send_snapshot(&self, vote: RaftVote) -> Result<SnapshotResponse<Types>, LinkError> {
         let (mut sender, mut receiver) = self
             .links
             .begin(node_id(self.target), ConnectionClass::Bulk, Service::Snapshot)
             .await?;
+        // Only now, so that the file is not read for each try to reach a dead node.
+        let mut file = self.open_snapshot().await?;
         sender.send_value(&vote).await?;
         let mut piece = vec![0; PIECE_BYTES];
         loop {
@@ -201,22 +259,42 @@ impl RaftNetworkV2<Types> for Client {
                 sleep(REOPEN_AFTER).await;
             }
             let (mut sender, receiver) = begun.map_err(rpc_error)?;
+            if let Some(heartbeat) = &heartbeat {
+                *self.acknowledged.lock() = heartbeat.prev_log_id;
+            }
+
             let mut input = stream::iter(heartbeat).chain(input);
+            let log = self.heartbeats.is_none().then(|| self.condition.log.clone());
+            let has_met_damage = Arc::new(AtomicBool::new(false));
+            let met_damage = Arc::clone(&has_met_damage);
             let writer = tokio::spawn(async move {
                 while let Some(request) = input.next().await {
+                    if log.as_ref().is_some_and(|log| is_held_up_by_damage(log, &request)) {
+                        met_damage.store(true, Ordering::Release);
+                        break;
+                    }
                     sender.send_value(&request).await?;
                 }
                 sender.finish().await
             });
+
             let guard = AbortOnDrop(writer.abort_handle());
-            let answers = stream::unfold(Some((receiver, guard)), async |open| {
-                let (mut receiver, guard) = open?;
+            let check = self.reversion_check();
+            let open = Some((receiver, guard, has_met_damage));
+            let answers = stream::unfold(open, async |open| {
+                let (mut receiver, guard, has_met_damage) = open?;
                 match receiver.receive_value().await {
-                    Ok(Some(answer)) => Some((Ok(answer), Some((receiver, guard)))),
+                    Ok(Some(answer)) => Some((Ok(answer), Some((receiver, guard, has_met_damage)))),
+                    // Only an error has raft let go of the entries, so that they can be purged.
+                    Ok(None) if has_met_damage.load(Ordering::Acquire) => {
+                        sleep(MEND_PAUSE).await;
+                        Some((Err(rpc_error(LinkError::Timeout)), None))
+                    }
                     Ok(None) => None,
                     Err(error) => Some((Err(rpc_error(error)), None)),
                 }
             });
+            let answers = answers.inspect(move |answer| answer.iter().for_each(&check));
             let answers: BoxStream<'s, _> = Box::pin(answers);
             Ok(answers)
         })
@@ -241,13 +319,13 @@ impl RaftNetworkV2<Types> for Client {
     async fn full_snapshot(
         &mut self,
         vote: RaftVote,
-        snapshot: Snapshot<CommittedLeader, u64, Member, SnapshotFile>,
+        _current: Snapshot<CommittedLeader, u64, Member, SnapshotFile>,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         tokio::select! {
             closed = cancel => Err(closed.into()),
-            sent = self.send_snapshot(vote, snapshot.snapshot) => {
+            sent = self.send_snapshot(vote) => {
                 sent.map_err(|error| rpc_error(error).into())
             }
         }

@@ -3,13 +3,18 @@
 
 use std::{
     fs::{self, File},
-    io::{self, BufReader, BufWriter, IntoInnerError},
+    io::{self, BufReader, BufWriter, IntoInnerError, Read, Seek},
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use openraft::{RaftSnapshotBuilder, Snapshot};
 use parking_lot::Mutex;
+use proto::{
+    cluster::{ClusterId, ClusterIdentity},
+    level::Level,
+    store::{Batch, Memory, space},
+};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -18,10 +23,12 @@ use super::{
     types::{LogId, SnapshotMeta, StoredMembership, Types},
 };
 use crate::{
-    file::rename_durably,
-    level::MARKER_PREFIX,
+    error::error_chain,
+    file::{remove_file_if_there, rename_durably, sync_dir, uncache},
+    integrity::cluster_id,
+    level::{LevelRow, MARKER_PREFIX},
     member::Member,
-    store::{Store, StoreError, row_file::FrameReader},
+    store::{RowTotals, Store, StoreError, TotalsCheck, row_file::FrameReader},
 };
 
 /// What stands at the front of a snapshot.
@@ -45,14 +52,82 @@ pub(crate) struct SnapshotFile {
     pub(crate) path: PathBuf,
 }
 
+/// What a whole file of rows has proved to be.
+pub(crate) struct Inspected {
+    pub(crate) header: Header,
+    pub(crate) level: Level,
+    pub(crate) identity: Option<ClusterIdentity>,
+    pub(crate) totals: RowTotals,
+}
+
+/// Reads a snapshot or a backup to its end, and compares its rows with their sum.
+pub(crate) fn inspect(from: impl Read) -> Result<Inspected, StoreError> {
+    let (mut reader, header) = FrameReader::begin::<Header>(from)?;
+    let mut check = TotalsCheck::default();
+    let mut own_rows = Memory::default();
+    while let Some(rows) = reader.rows()? {
+        for (key, value) in &rows {
+            value.iter().for_each(|value| check.row(key, value));
+        }
+        own_rows.write(cluster_rows(rows));
+    }
+
+    // No checksum covers the magic.
+    if LevelRow::read(&own_rows).level != reader.level {
+        return Err(StoreError::Format);
+    }
+    let identity = cluster_id::read(&own_rows);
+    Ok(Inspected { header, level: reader.level, identity, totals: check.finish()? })
+}
+
+/// The header and the cluster of a file. The cluster's own rows are the first.
+fn peek(file: File) -> io::Result<(Header, Option<ClusterId>)> {
+    let (mut reader, header) = FrameReader::begin(BufReader::new(file))?;
+    let mut own_rows = Memory::default();
+    own_rows.write(cluster_rows(reader.rows()?.unwrap_or_default()));
+    Ok((header, cluster_id::read(&own_rows).map(|identity| identity.id)))
+}
+
+fn cluster_rows(rows: Vec<(Vec<u8>, Option<Vec<u8>>)>) -> Batch {
+    let mut batch = Batch::new();
+    for (key, value) in rows.into_iter().filter(|(key, _)| key.first() == Some(&space::CLUSTER)) {
+        batch.put(key, value.unwrap_or_default());
+    }
+    batch
+}
+
 /// The folder of snapshots. It holds one, and what is being built or received.
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshots {
     dir: PathBuf,
+    cluster_at_start: Option<ClusterId>,
     /// What the snapshot there is reaches to.
     kept: watch::Sender<Option<u64>>,
-    /// Held while the current snapshot is replaced.
-    keeping: Arc<Mutex<()>>,
+    /// Held while the file is replaced.
+    current: Arc<Mutex<Current>>,
+    /// Held while a snapshot is built.
+    building: Arc<Mutex<()>>,
+}
+
+/// What is known of the current snapshot. Raft is answered from here, so damage cannot stop it.
+#[derive(Debug, Default)]
+struct Current {
+    header: Option<Header>,
+    /// What is wrong with the file.
+    damage: Option<String>,
+    /// Counts the files.
+    number: u64,
+    /// Raft gets this one when it asks for a new one.
+    is_reused: bool,
+}
+
+/// While it lives, raft gets the current snapshot instead of a new one.
+pub(crate) struct ReusedSnapshot(Arc<Mutex<Current>>);
+
+impl Drop for ReusedSnapshot {
+    fn drop(&mut self) {
+        self.0.lock().is_reused = false;
+    }
 }
 
 const CURRENT: &str = "current.snapshot";
@@ -68,13 +143,26 @@ impl Snapshots {
                 fs::remove_file(file.path())?;
             }
         }
-        let snapshots =
-            Self { dir: dir.to_owned(), kept: watch::channel(None).0, keeping: Arc::default() };
-        let current = snapshots.current()?;
-        snapshots
-            .kept
-            .send_replace(current.and_then(|current| current.meta.last_log_id).map(index));
-        Ok(snapshots)
+
+        let path = dir.join(CURRENT);
+        let peeked = match File::open(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            file => Some(peek(file?)),
+        };
+        let mut current = Current::default();
+        let mut cluster_at_start = None;
+        match peeked {
+            Some(Ok((header, cluster))) => {
+                (current.header, cluster_at_start) = (Some(header), cluster);
+            }
+            Some(Err(error)) => current.damage = Some(damage_of(&path, &error)),
+            None => {}
+        }
+
+        let kept =
+            watch::Sender::new(current.header.as_ref().and_then(|header| header.last).map(index));
+        let current = Arc::new(Mutex::new(current));
+        Ok(Self { dir: dir.to_owned(), cluster_at_start, kept, current, building: Arc::default() })
     }
 
     /// Changes with the snapshot there is.
@@ -82,9 +170,28 @@ impl Snapshots {
         self.kept.subscribe()
     }
 
+    /// Where the current snapshot is, if there is one.
+    pub(crate) fn path(&self) -> PathBuf {
+        self.dir.join(CURRENT)
+    }
+
+    /// The cluster that the snapshot named when the folder was opened.
+    pub(crate) const fn cluster_at_start(&self) -> Option<ClusterId> {
+        self.cluster_at_start
+    }
+
+    pub(crate) fn header(&self) -> Option<Header> {
+        self.current.lock().header.clone()
+    }
+
+    /// The file and what is wrong with it, if damage has been found.
+    pub(crate) fn damage(&self) -> Option<String> {
+        self.current.lock().damage.clone()
+    }
+
     /// The size of the current snapshot; 0 if there is none.
     pub(crate) fn bytes(&self) -> u64 {
-        fs::metadata(self.dir.join(CURRENT)).map_or(0, |file| file.len())
+        fs::metadata(self.path()).map_or(0, |file| file.len())
     }
 
     /// A name for a snapshot that is being made; unique by `what`.
@@ -93,44 +200,107 @@ impl Snapshots {
     }
 
     /// The snapshot there is.
-    pub(crate) fn current(
-        &self,
-    ) -> io::Result<Option<Snapshot<CommittedLeader, u64, Member, SnapshotFile>>> {
-        let path = self.dir.join(CURRENT);
-        let file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error),
+    pub(crate) fn current(&self) -> Option<Snapshot<CommittedLeader, u64, Member, SnapshotFile>> {
+        Some(Snapshot { meta: self.header()?.meta(), snapshot: SnapshotFile { path: self.path() } })
+    }
+
+    /// Reads the current snapshot from the disk, and returns it at its beginning again.
+    ///
+    /// # Errors
+    /// There is none, or it is damaged, which [`Self::damage`] says from then on.
+    pub(crate) fn open_verified(&self, cluster: Option<ClusterId>) -> io::Result<File> {
+        let (file, header, number) = {
+            let current = self.current.lock();
+            if let Some(damage) = &current.damage {
+                return Err(io::Error::other(damage.clone()));
+            }
+            let header = current.header.clone().ok_or(io::ErrorKind::NotFound)?;
+            (File::open(self.path()), header, current.number)
         };
-        let (_, header) = FrameReader::begin::<Header>(BufReader::new(file))?;
-        Ok(Some(Snapshot { meta: header.meta(), snapshot: SnapshotFile { path } }))
+
+        let damage = match file {
+            // Such as too many open files, which says nothing about this one.
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            file => match verified(file, &header, cluster) {
+                Ok(file) => return Ok(file),
+                Err(error) => damage_of(&self.path(), &error),
+            },
+        };
+        let mut current = self.current.lock();
+        if current.number == number {
+            current.damage = Some(damage.clone());
+        }
+        Err(io::Error::other(damage))
     }
 
     /// Makes a whole, synced file the current snapshot, unless a later one was installed while
     /// this one was built: the log is purged up to that one.
-    pub(crate) fn keep(&self, from: &Path, last: Option<LogId>) -> io::Result<SnapshotFile> {
-        let _keeping = self.keeping.lock();
-        let path = self.dir.join(CURRENT);
+    pub(crate) fn keep(&self, from: &Path, header: &Header) -> io::Result<SnapshotFile> {
+        let mut current = self.current.lock();
+        let path = self.path();
         if from != path {
-            if last.map(index) < *self.kept.borrow() {
+            if header.last.map(index) < *self.kept.borrow() {
                 fs::remove_file(from)?;
                 return Ok(SnapshotFile { path });
             }
             rename_durably(from, &path)?;
         }
 
-        self.kept.send_replace(last.map(index));
+        let number = current.number + 1;
+        *current = Current { header: Some(header.clone()), damage: None, number, ..*current };
+        self.kept.send_replace(header.last.map(index));
         Ok(SnapshotFile { path })
+    }
+
+    /// Deletes the current snapshot. Raft must not be running.
+    pub(crate) fn remove(&self) -> io::Result<()> {
+        remove_file_if_there(&self.path())?;
+        *self.current.lock() = Current::default();
+        self.kept.send_replace(None);
+        sync_dir(&self.dir)
     }
 
     /// Builds a snapshot of the store and keeps it.
     pub(crate) fn build(&self, store: &Store) -> Result<(SnapshotMeta, SnapshotFile), StoreError> {
+        let _building = self.building.lock();
         let path = self.unfinished("building");
-        let file = BufWriter::new(File::create(&path)?);
-        let (file, header) = store.export(file, machine::header)?;
-        file.into_inner().map_err(IntoInnerError::into_error)?.sync_all()?;
-        Ok((header.meta(), self.keep(&path, header.last)?))
+        let write = || -> Result<Header, StoreError> {
+            let (file, header) =
+                store.export(BufWriter::new(File::create(&path)?), machine::header)?;
+            file.into_inner().map_err(IntoInnerError::into_error)?.sync_all()?;
+            Ok(header)
+        };
+        // What stays is removed when the node starts again.
+        let header = write().inspect_err(|_| drop(fs::remove_file(&path)))?;
+        Ok((header.meta(), self.keep(&path, &header)?))
     }
+
+    /// Lets raft learn of a snapshot that it has not asked for.
+    pub(crate) fn reuse(&self) -> ReusedSnapshot {
+        self.current.lock().is_reused = true;
+        ReusedSnapshot(Arc::clone(&self.current))
+    }
+}
+
+fn verified(
+    file: io::Result<File>,
+    header: &Header,
+    cluster: Option<ClusterId>,
+) -> Result<File, StoreError> {
+    let mut file = file?;
+    uncache(&file);
+    let found = inspect(BufReader::new(&file))?;
+
+    let is_foreign = found.identity.zip(cluster).is_some_and(|(found, own)| found.id != own);
+    if is_foreign || (found.header.last, found.header.at) != (header.last, header.at) {
+        return Err(io::Error::other("it was replaced by another").into());
+    }
+    file.rewind()?;
+    Ok(file)
+}
+
+fn damage_of(path: &Path, error: &dyn std::error::Error) -> String {
+    format!("{} is unreadable ({})", path.display(), error_chain(error))
 }
 
 type CommittedLeader = openraft::type_config::alias::CommittedLeaderIdOf<Types>;
@@ -151,6 +321,11 @@ impl RaftSnapshotBuilder<Types> for Builder {
     async fn build_snapshot(
         &mut self,
     ) -> Result<Snapshot<CommittedLeader, u64, Member, SnapshotFile>, io::Error> {
+        let is_reused = self.snapshots.current.lock().is_reused;
+        if let Some(current) = self.snapshots.current().filter(|_| is_reused) {
+            return Ok(current);
+        }
+
         let store = self.store.clone();
         let snapshots = self.snapshots.clone();
         let built = tokio::task::spawn_blocking(move || snapshots.build(&store));
@@ -161,7 +336,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
 
 #[cfg(test)]
 mod tests {
-    use super::{CURRENT, Snapshots, fs};
+    use super::{CURRENT, Header, Snapshots, StoredMembership, fs};
     use crate::{log::EntryId, raft::types::log_id_of};
 
     #[test]
@@ -171,7 +346,9 @@ mod tests {
         for (name, index) in [("installed", 9), ("built", 5)] {
             let path = snapshots.unfinished(name);
             fs::write(&path, name).unwrap();
-            snapshots.keep(&path, Some(log_id_of(EntryId { term: 1, node: 1, index }))).unwrap();
+            let last = Some(log_id_of(EntryId { term: 1, node: 1, index }));
+            let header = Header { last, membership: StoredMembership::default(), at: 0 };
+            snapshots.keep(&path, &header).unwrap();
         }
 
         assert_eq!(fs::read_to_string(dir.path().join(CURRENT)).unwrap(), "installed");

@@ -29,6 +29,7 @@ use super::{
 };
 use crate::{
     Config, LinkConfig, Member, Role, Start, StateMachine, Unreadable,
+    integrity::{condition::NodeCondition, recovery::Recovery},
     level::{Incompatible, LevelOptions, LevelRow, LocalLevel, marked},
     log::{self, Log},
     log_time::ClusterClock,
@@ -68,8 +69,10 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
         let (store, _) = Store::open(&dir.path().join("store"), store).unwrap();
         let (events, _) = mpsc::channel(1);
         let transport = Arc::new(MemoryNetwork::default().connect(NodeId(0)).0);
-        let level =
-            Arc::new(LocalLevel::new(LevelOptions::default(), dir.path().to_owned(), transport));
+        let path = dir.path().to_owned();
+        let condition =
+            Arc::new(NodeCondition::new(path.clone(), log, transport.clone(), Recovery::Done));
+        let level = Arc::new(LocalLevel::new(LevelOptions::default(), path, transport));
         let surroundings = ApplierParts {
             store,
             snapshots: Snapshots::open(&dir.path().join("snapshot")).unwrap(),
@@ -79,9 +82,10 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
             live: Arc::default(),
             level: Arc::clone(&level),
             clock: Arc::new(ClusterClock::new(crate::TimeSource::Machine)),
+            condition: Arc::clone(&condition),
         };
         let (host, _) = machine::start(crate::TimeSource::Machine, Nothing, surroundings).unwrap();
-        Ok((dir, LogStore::new(log, level), host))
+        Ok((dir, LogStore::new(level, condition), host))
     }
 }
 
@@ -192,6 +196,50 @@ async fn a_node_whose_rows_missed_the_raise_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_rows_most_voters_contradict_stops_and_takes_theirs_at_its_next_start() {
+    let (dir, network) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
+    let run = async |id: u16| {
+        let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
+        let start = if id == 1 { Start::Bootstrap } else { Start::Join };
+        let config = Config { start, link: LinkConfig::Memory(network.clone()), ..alone };
+        crate::start(config, Nothing).await.unwrap().0
+    };
+    let nodes = [run(1).await, run(2).await, run(3).await];
+    for id in [2, 3] {
+        nodes[0].add(NodeId(id), Member::default(), Role::Voter).await.unwrap();
+    }
+
+    // The founder, because an empty one must not found another cluster.
+    let mut stray = Batch::new();
+    stray.put(b"rstray".to_vec(), vec![1]);
+    nodes[0].shared.store.commit(stray).unwrap();
+    let empty = CommandBatch::encode(BatchId { node: 9, incarnation: 1, batch: 1 }, [].iter());
+    let leader = &nodes[usize::from(nodes[0].leader().unwrap().0) - 1];
+    leader.shared.raft.client_write(CommandBatch { at: 0, batch: empty }).await.unwrap();
+    let (mut failed, patience) = (nodes[0].failed(), std::time::Duration::from_secs(60));
+    tokio::time::timeout(patience, failed.wait_for(|failed| *failed)).await.unwrap().unwrap();
+    assert!(!*nodes[1].failed().borrow() && !*nodes[2].failed().borrow());
+
+    nodes[0].shutdown().await.unwrap();
+    let again = run(1).await;
+    let caught_up = async { while again.linearizable().await.is_err() {} };
+    tokio::time::timeout(patience, caught_up).await.unwrap();
+    assert_eq!(again.read(|view| view.get(b"rstray")).unwrap(), None);
+    assert_eq!(again.identity(), nodes[1].identity());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_panic_of_the_consensus_task_fails_the_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = Config::alone(NodeId(1), dir.path().to_owned());
+    let (node, _events) = crate::start(config, Nothing).await.unwrap();
+    node.shared.raft.external_request(|_| panic!("a bug in raft")).await.unwrap();
+
+    let (mut failed, patience) = (node.failed(), std::time::Duration::from_secs(30));
+    tokio::time::timeout(patience, failed.wait_for(|failed| *failed)).await.unwrap().unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_that_a_node_does_not_need_leaves_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let network = MemoryNetwork::default();
@@ -207,7 +255,12 @@ async fn a_snapshot_that_a_node_does_not_need_leaves_no_file() {
     second.linearizable().await.unwrap();
 
     let vote = first.shared.raft.metrics().borrow_watched().vote;
-    let mut clients = Network { links: Arc::clone(&first.shared.links), metrics: Arc::default() };
+    let mut clients = Network {
+        links: Arc::clone(&first.shared.links),
+        metrics: Arc::default(),
+        snapshots: first.shared.snapshots.clone(),
+        condition: Arc::clone(&first.shared.upkeep.condition),
+    };
     let mut client = clients.new_client(2, &Member::default()).await;
     let snapshot = openraft::Snapshot { meta, snapshot };
     let option = RPCOption::new(std::time::Duration::from_secs(30));

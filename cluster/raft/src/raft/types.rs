@@ -4,7 +4,10 @@ use std::fmt;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::{EntryPayload, vote::leader_id_adv};
-use proto::level::{CLUSTER_TAG, Level};
+use proto::{
+    cluster::ClusterId,
+    level::{CLUSTER_TAG, Level},
+};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -47,6 +50,8 @@ const ORIGIN_BYTES: usize = 18;
 const CLUSTER_ORIGIN: BatchId = BatchId { node: 0, incarnation: 0, batch: 0 };
 /// The byte after [`CLUSTER_TAG`] in a raise of the feature level.
 const RAISE: u8 = 0;
+/// The byte after [`CLUSTER_TAG`] in the entry that gives the cluster its id, from level 5 on.
+const NAME: u8 = 1;
 
 impl CommandBatch {
     /// The entry that raises the feature level.
@@ -64,6 +69,18 @@ impl CommandBatch {
             }
             _ => None,
         }
+    }
+
+    /// The entry that gives the cluster its id, unless it has one.
+    pub(crate) fn name(at: u64, ClusterId(id): ClusterId) -> Self {
+        let command = Bytes::from([&[CLUSTER_TAG, NAME][..], &id].concat());
+        Self { at, batch: Self::encode(CLUSTER_ORIGIN, std::iter::once(&command)) }
+    }
+
+    /// The id, if this is a [`Self::name`].
+    pub(crate) fn names(&self) -> Option<ClusterId> {
+        let command = self.batch.strip_prefix(&[0; ORIGIN_BYTES])?;
+        command.strip_prefix(&[18, 0, 0, 0, CLUSTER_TAG, NAME])?.try_into().ok().map(ClusterId)
     }
 
     /// The proposer's part: where it comes from, then each command with its length.

@@ -148,6 +148,13 @@ impl Cache {
         Some(value)
     }
 
+    /// Shows a cached row to `look` without copying it, and returns whether it is cached.
+    pub(super) fn peek(&self, key: Key<'_>, look: impl FnOnce(Option<&[u8]>)) -> bool {
+        let Some(shard) = self.shard(key) else { return false };
+        let row = shard.young.get(&key.hash).or_else(|| shard.old.get(&key.hash));
+        row.filter(|row| row.is(key)).map(|row| look(row.value())).is_some()
+    }
+
     pub(super) fn put(&self, key: Key<'_>, value: Option<&[u8]>) {
         let Some(mut shard) = self.shard(key) else { return };
         shard.old.remove(&key.hash);

@@ -82,13 +82,10 @@ impl Store {
     fn flush_over(&self, time: Duration) -> Result<(), StoreError> {
         let disk = if time.is_zero() { self.disk() } else { self.inner.disk.lock() };
         let outcome = self.flush_held(&disk, time);
-        if outcome.is_err() {
-            self.inner.failed.store(true, Ordering::Release);
+        if let Err(error) = &outcome {
+            self.fail_with(error);
         }
         drop(disk);
-        if outcome.as_ref().is_err_and(StoreError::is_damaged_segment) {
-            self.suspect();
-        }
 
         let mut pace = self.inner.pace.lock();
         pace.flushes = pace.flushes.saturating_add(1);
@@ -103,12 +100,16 @@ impl Store {
         self.check()?;
         self.inner.tables.read().rows.check()?;
 
-        let (frozen, rows) = {
+        let (frozen, rows, live_bytes) = {
             let mut tables = self.inner.tables.write();
-            let Some(frozen) = tables.freeze() else { return Ok(()) };
-            (frozen, Arc::clone(&tables.rows))
+            (tables.freeze(), Arc::clone(&tables.rows), tables.totals.segments.bytes)
         };
-        let redo = disk.dir.as_ref().map(|dir| redo_path(dir, disk.generation));
+        let Some(frozen) = frozen else {
+            // Segments grow old on an idle node too.
+            rows.merge_if_due(live_bytes);
+            return Ok(());
+        };
+        let redo = self.inner.dir.as_ref().map(|dir| redo_path(dir, disk.generation));
         let undo_logs: Vec<_> = disk.undo_logs.iter().filter_map(Weak::upgrade).collect();
         // Rows are sorted out, written twice unless they went into the segment, preserved for each
         // export, and then forgotten.
@@ -136,6 +137,7 @@ impl Store {
             fs::remove_file(redo)?;
         }
         self.inner.tables.write().thaw();
+        rows.merge_if_due(live_bytes);
         for piece in Arc::into_inner(frozen).into_iter().flat_map(Memtable::into_pieces) {
             drop(piece);
             breaks.take();

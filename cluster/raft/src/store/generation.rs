@@ -15,9 +15,14 @@ use super::{
     migration::{FORMAT_ALL_IN_SLED, migrate},
     row_file::{FrameReader, FrameWriter},
     rows::{Change, DiskRows, Rows, SledRows, as_changes, import_rows},
+    totals::RowTotals,
 };
-use crate::file::{rename_durably, sync_dir, write_durably};
+use crate::file::{remove_dir_if_there, rename_durably, sync_dir, write_durably};
 
+/// Where one damaged generation is kept for inspection.
+pub(super) const QUARANTINE_DIR: &str = "damaged";
+/// What an unreadable `CURRENT` stands for.
+const NO_GENERATION: u64 = u32::MAX as u64;
 /// Pieces of a redo file between two syncs.
 const SYNC_PIECES: usize = 16;
 
@@ -30,8 +35,11 @@ pub(super) fn redo_path(dir: &Path, number: u64) -> PathBuf {
 }
 
 pub(super) fn current(dir: &Path) -> io::Result<Option<u64>> {
-    match fs::read_to_string(dir.join("CURRENT")) {
-        Ok(text) => Ok(Some(text.trim().parse().unwrap_or_default())),
+    match fs::read(dir.join("CURRENT")) {
+        // A wrong number names no generation, which is noticed.
+        Ok(text) => {
+            Ok(Some(String::from_utf8_lossy(&text).trim().parse().unwrap_or(NO_GENERATION)))
+        }
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error),
     }
@@ -48,9 +56,7 @@ pub(super) fn create_empty_generation(
     cache: u64,
 ) -> Result<DiskRows, StoreError> {
     let path = generation_path(dir, number);
-    if path.exists() {
-        fs::remove_dir_all(&path)?;
-    }
+    remove_dir_if_there(&path)?;
     DiskRows::create(SledRows::open(&path, cache)?)
 }
 
@@ -81,10 +87,10 @@ pub(super) fn open_generation(
     dir: &Path,
     number: u64,
     cache: u64,
-) -> Result<(DiskRows, u64), StoreError> {
+) -> Result<(DiskRows, RowTotals, u64), StoreError> {
     let path = generation_path(dir, number);
     if !path.exists() {
-        return Err(StoreError::Format);
+        return Err(StoreError::Missing);
     }
     let sled = SledRows::open(&path, cache)?;
     let redo = redo_path(dir, number);
@@ -92,12 +98,14 @@ pub(super) fn open_generation(
     match sled.get(FORMAT_KEY)?.as_deref() {
         Some(FORMAT) => {
             replay_redo(&redo, &sled, |last_flush| sled.set_last_flush(last_flush))?;
-            Ok((DiskRows::open(sled)?, number))
+            let (rows, totals) = DiskRows::open(sled)?;
+            Ok((rows, totals, number))
         }
         Some(FORMAT_ALL_IN_SLED) => {
             replay_redo(&redo, &sled, |()| Ok(()))?;
             let next = number.saturating_add(1);
-            Ok((migrate(&sled, dir, next, cache)?, next))
+            let (rows, totals) = migrate(&sled, dir, next, cache)?;
+            Ok((rows, totals, next))
         }
         _ => Err(StoreError::Format),
     }
@@ -124,12 +132,10 @@ fn replay_redo<H: DeserializeOwned>(
 
 /// Keeps one corrupt generation for inspection.
 pub(super) fn quarantine(dir: &Path, number: u64) -> io::Result<()> {
-    let aside = dir.join("damaged");
-    if aside.exists() {
-        fs::remove_dir_all(&aside)?;
-    }
     let path = generation_path(dir, number);
     if path.exists() {
+        let aside = dir.join(QUARANTINE_DIR);
+        remove_dir_if_there(&aside)?;
         fs::rename(&path, &aside)?;
     }
     let redo = redo_path(dir, number);

@@ -9,18 +9,21 @@ use super::{
     cache::{Cache, Key},
     memtable_rows::Memtable,
     rows::Rows,
+    totals::{POSITION_KEY, RowTotals},
 };
 
 /// `active` hides `frozen` hides `rows`.
 pub(super) struct Memtables {
     pub(super) rows: Arc<dyn Rows>,
+    /// Of all that is visible.
+    pub(super) totals: RowTotals,
     active: Memtable,
     frozen: Option<Arc<Memtable>>,
 }
 
 impl Memtables {
-    pub(super) fn new(rows: Arc<dyn Rows>) -> Self {
-        Self { rows, active: Memtable::default(), frozen: None }
+    pub(super) fn new(rows: Arc<dyn Rows>, totals: RowTotals) -> Self {
+        Self { rows, totals, active: Memtable::default(), frozen: None }
     }
 
     /// Merges changes; returns the memtables' size.
@@ -103,7 +106,7 @@ impl View for RowsView<'_> {
 
 impl MemtablesView<'_> {
     fn find(&self, key: Key<'_>) -> Option<Vec<u8>> {
-        let Memtables { active, frozen, rows } = self.tables;
+        let Memtables { active, frozen, rows, .. } = self.tables;
         // Each step is a CPU cache miss, so the one most likely to decide comes first.
         let is_likely_absent = self.cache.is_likely_absent(key);
         if is_likely_absent && rows.is_absent(key) {
@@ -127,6 +130,27 @@ impl MemtablesView<'_> {
         self.cache.put(key, value.as_deref());
         value
     }
+
+    /// Takes the row that is about to change out of `totals`, if there is one. It runs for every
+    /// change, so it copies nothing from memory and leaves the cache as it is.
+    fn subtract(&self, key: Key<'_>, totals: &mut RowTotals) {
+        let Memtables { active, frozen, rows, .. } = self.tables;
+        let mut remove =
+            |old: Option<&[u8]>| old.into_iter().for_each(|old| totals.remove(key.bytes, old));
+        let is_likely_absent = self.cache.is_likely_absent(key);
+        if (is_likely_absent && rows.is_absent(key))
+            || self.cache.peek(key, &mut remove)
+            || (!is_likely_absent && rows.is_absent(key))
+        {
+            return;
+        }
+
+        let change = active.change(key);
+        match change.or_else(|| frozen.as_ref().and_then(|frozen| frozen.change(key))) {
+            Some(old) => remove(old),
+            None => remove(readable(rows.get(key.bytes)).as_deref()),
+        }
+    }
 }
 
 impl View for MemtablesView<'_> {
@@ -141,7 +165,7 @@ impl View for MemtablesView<'_> {
         direction: Direction,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
     ) {
-        let Memtables { active, frozen, rows } = self.tables;
+        let Memtables { active, frozen, rows, .. } = self.tables;
         let rows = RowsView(&**rows);
         match frozen {
             Some(frozen) => {
@@ -199,8 +223,20 @@ impl<'a> WriteBatch<'a> {
         self.changes.get_mut().take(batch);
     }
 
-    pub(super) fn finish(self) -> Memtable {
-        self.changes.into_inner()
+    /// The changes, and the totals after them, which they also store with the position.
+    pub(super) fn finish(self) -> (Memtable, RowTotals) {
+        let position = self.get(POSITION_KEY);
+        let mut changes = self.changes.into_inner();
+        let mut totals = self.below.tables.totals;
+        for (key, value) in changes.iter_unsorted() {
+            self.below.subtract(key, &mut totals);
+            value.into_iter().for_each(|value| totals.add(key.bytes, value));
+        }
+
+        if let Some(position) = position {
+            changes.put(Key::new(POSITION_KEY), Some(&totals.attach_to(&position)));
+        }
+        (changes, totals)
     }
 }
 

@@ -11,6 +11,7 @@ use super::{
     KEY_END, StoreError,
     generation::{create_empty_generation, finish_generation},
     rows::{DiskRows, Rows, SledRows, as_changes, import_rows},
+    totals::RowTotals,
 };
 use crate::file::free_bytes;
 
@@ -25,7 +26,7 @@ pub(super) fn migrate(
     dir: &Path,
     number: u64,
     cache: u64,
-) -> Result<DiskRows, StoreError> {
+) -> Result<(DiskRows, RowTotals), StoreError> {
     // First, because it frees what an earlier attempt has left.
     let new = create_empty_generation(dir, number, cache)?;
     let needed_bytes = old.disk_bytes();
@@ -35,23 +36,26 @@ pub(super) fn migrate(
     }
 
     tracing::info!(bytes = needed_bytes, "moving the stored messages into segments before serving");
-    copy_rows(old, &new).and_then(|()| new.sync()).inspect_err(|_| new.discard())?;
+    let copied = copy_rows(old, &new).and_then(|totals| new.sync().map(|()| totals));
+    let totals = copied.inspect_err(|_| new.discard())?;
     finish_generation(Some(dir), number, &new)?;
-    Ok(new)
+    Ok((new, totals))
 }
 
-fn copy_rows(old: &SledRows, new: &DiskRows) -> Result<(), StoreError> {
+fn copy_rows(old: &SledRows, new: &DiskRows) -> Result<RowTotals, StoreError> {
+    let mut totals = RowTotals::default();
     let mut from = Vec::new();
     loop {
         let mut slice = Vec::new();
         let mut bytes = 0;
         old.scan((&from, KEY_END), Direction::Up, &mut |key, value| {
+            totals.add(key, value);
             slice.push((key.to_vec(), Some(value.to_vec())));
             bytes += key.len() + value.len();
             if bytes < SLICE_BYTES { ScanControl::Continue } else { ScanControl::Stop }
         })?;
 
-        let Some((last, _)) = slice.last() else { return Ok(()) };
+        let Some((last, _)) = slice.last() else { return Ok(totals) };
         from = [last.as_slice(), &[0]].concat();
         import_rows(new, as_changes(&slice))?;
     }

@@ -6,6 +6,7 @@
 //! fdatasync. A node that crashes in between replays the redo file at startup, so the store always
 //! resumes from one applied index; changes that were only in memory are replayed from the log. The
 //! rows are derived data: they can be deleted at any time and are rebuilt from snapshot and log.
+//! That happens when they do not add up to their sum; see `totals`.
 
 mod block;
 mod bloom;
@@ -23,7 +24,9 @@ mod rows;
 mod segments;
 #[cfg(test)]
 mod tests;
+mod totals;
 mod undo;
+mod upkeep;
 
 use std::{
     fs, io,
@@ -49,7 +52,11 @@ use self::{
     rows::{MemoryRows, Rows},
     undo::UndoLog,
 };
-pub(crate) use self::{flush::Flusher, memtable::WriteBatch};
+pub(crate) use self::{
+    flush::Flusher,
+    memtable::WriteBatch,
+    totals::{POSITION_KEY, RowTotals, TotalsCheck},
+};
 use crate::file::write_durably;
 
 /// The form of the rows; another number is read by another program.
@@ -57,6 +64,8 @@ const FORMAT_KEY: &[u8] = &[space::CLUSTER, b'f'];
 const FORMAT: &[u8] = &[3];
 /// Above every key.
 const KEY_END: &[u8] = &[0xff];
+/// The mark of rows that must be rebuilt at the next start.
+const SUSPECT_FILE: &str = "SUSPECT";
 /// Rows given to the disk at once: a few milliseconds of work.
 const WRITE_ROWS: usize = 1024;
 
@@ -100,6 +109,15 @@ pub enum StoreError {
     /// sled panicked, as it does over some damage.
     #[error("stored rows are damaged")]
     Panicked,
+    /// The rows do not add up to the sum that is stored with them.
+    #[error("the rows do not match their checksum")]
+    WrongSum,
+    /// The folder of the current rows is gone, or the file that names it is wrong.
+    #[error("the rows that the file CURRENT names are missing")]
+    Missing,
+    /// An earlier run has found damage, and stopped.
+    #[error("the node stopped at damaged rows")]
+    Suspect,
     /// A segment is not as it was written.
     #[error("a segment of the stored rows is damaged: {0}")]
     Segment(&'static str),
@@ -131,7 +149,7 @@ impl StoreError {
     }
 
     /// Whether the disk is full, which says nothing about the rows.
-    fn is_disk_full(&self) -> bool {
+    pub(crate) fn is_disk_full(&self) -> bool {
         match self {
             Self::Io(error) | Self::Sled(sled::Error::Io(error)) => {
                 matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
@@ -140,8 +158,20 @@ impl StoreError {
         }
     }
 
-    const fn is_damaged_segment(&self) -> bool {
-        matches!(self, Self::Segment(_) | Self::SegmentRead(_))
+    /// Whether the process is out of file descriptors, which says nothing about the rows either.
+    fn is_out_of_files(&self) -> bool {
+        use rustix::io::Errno;
+        matches!(self, Self::Io(error) | Self::Sled(sled::Error::Io(error))
+            if matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE)))
+    }
+
+    /// Whether the stored rows are not as they were written.
+    pub(crate) fn is_damage(&self) -> bool {
+        match self {
+            Self::Sled(_) => !self.is_disk_full() && !self.is_out_of_files() && !self.is_lock(),
+            Self::Panicked | Self::WrongSum | Self::Segment(_) | Self::SegmentRead(_) => true,
+            _ => false,
+        }
     }
 }
 
@@ -154,6 +184,8 @@ struct Inner {
     /// Memory of the round before.
     spare: Mutex<Memtable>,
     options: Options,
+    /// `None` for rows in memory.
+    dir: Option<PathBuf>,
     /// Held while flushing, or while reading only the disk.
     disk: Mutex<Disk>,
     pace: Mutex<FlushState>,
@@ -162,7 +194,6 @@ struct Inner {
 }
 
 struct Disk {
-    dir: Option<PathBuf>,
     generation: u64,
     /// Those of the exports that scan this generation.
     undo_logs: Vec<Weak<UndoLog>>,
@@ -178,8 +209,12 @@ impl Store {
     /// A store that keeps nothing.
     #[must_use]
     pub fn memory(options: Options) -> Self {
-        let disk = Disk { dir: None, generation: 0, undo_logs: Vec::new() };
-        Self::new(Arc::new(MemoryRows::default()), disk, options)
+        Self::new(
+            Memtables::new(Arc::new(MemoryRows::default()), RowTotals::default()),
+            None,
+            0,
+            options,
+        )
     }
 
     /// Opens the rows in `dir`. Damaged rows are quarantined and the store begins empty; the second
@@ -190,37 +225,67 @@ impl Store {
     pub fn open(dir: &Path, options: Options) -> Result<(Self, Option<StoreError>), StoreError> {
         fs::create_dir_all(dir)?;
         let generation = current(dir)?;
-        let suspect = dir.join("SUSPECT");
+        let suspect = dir.join(SUSPECT_FILE);
+        let create = |number| {
+            let rows = create_generation(dir, number, options.sled_bytes)?;
+            Ok((rows, RowTotals::default(), number))
+        };
         let opened = match generation {
-            Some(_) if suspect.exists() => Err(StoreError::Panicked),
+            Some(_) if suspect.exists() => Err(StoreError::Suspect),
             Some(number) => open_generation(dir, number, options.sled_bytes),
-            None => create_generation(dir, 0, options.sled_bytes).map(|rows| (rows, 0)),
+            None => create(0),
         };
         let generation = generation.unwrap_or_default();
-        let (rows, generation, reason) = match opened {
-            Ok((rows, generation)) => (rows, generation, None),
-            Err(error) if error.is_lock() || error.is_disk_full() => return Err(error),
+        let ((rows, totals, generation), reason) = match opened {
+            Ok(opened) => (opened, None),
+            Err(error) if error.is_lock() || error.is_disk_full() || error.is_out_of_files() => {
+                return Err(error);
+            }
             Err(error) => {
                 quarantine(dir, generation)?;
-                let next = generation.saturating_add(1);
-                (create_generation(dir, next, options.sled_bytes)?, next, Some(error))
+                (create(generation.saturating_add(1))?, Some(error))
             }
         };
         if suspect.exists() {
             fs::remove_file(&suspect)?;
         }
         remove_others(dir, generation)?;
-        let disk = Disk { dir: Some(dir.to_owned()), generation, undo_logs: Vec::new() };
-        Ok((Self::new(Arc::new(rows), disk, options), reason))
+
+        let tables = Memtables::new(Arc::new(rows), totals);
+        let store = Self::new(tables, Some(dir.to_owned()), generation, options);
+        store.store_totals()?;
+        Ok((store, reason))
     }
 
-    fn new(rows: Arc<dyn Rows>, disk: Disk, options: Options) -> Self {
+    /// Whether a store was ever made in `dir`.
+    pub(crate) fn exists(dir: &Path) -> io::Result<bool> {
+        Ok(current(dir)?.is_some())
+    }
+
+    /// Has the rows in `dir` quarantined when they are next opened.
+    pub(crate) fn condemn(dir: &Path) -> io::Result<()> {
+        fs::create_dir_all(dir)?;
+        write_durably(&dir.join(SUSPECT_FILE), &[])
+    }
+
+    /// Gives the rows of an earlier program their sum.
+    fn store_totals(&self) -> Result<(), StoreError> {
+        let position = self.read(|view| view.get(POSITION_KEY))?;
+        if position.is_some_and(|position| RowTotals::detach(&position).1.is_none()) {
+            self.commit(Batch::new())?;
+            self.flush()?;
+        }
+        Ok(())
+    }
+
+    fn new(tables: Memtables, dir: Option<PathBuf>, generation: u64, options: Options) -> Self {
         let inner = Inner {
-            tables: RwLock::new(Memtables::new(rows)),
+            tables: RwLock::new(tables),
             cache: Cache::new(options.cache_bytes),
             spare: Mutex::default(),
             options,
-            disk: Mutex::new(disk),
+            dir,
+            disk: Mutex::new(Disk { generation, undo_logs: Vec::new() }),
             pace: Mutex::default(),
             paced: Condvar::new(),
             failed: AtomicBool::new(false),
@@ -255,34 +320,36 @@ impl Store {
     /// # Errors
     /// The store failed before.
     pub fn commit(&self, batch: Batch) -> Result<(), StoreError> {
-        let mut changes = Memtable::default();
-        changes.take(batch);
-        self.merge(&changes)
+        self.change(|draft| {
+            draft.take(batch);
+            Ok(())
+        })
     }
 
     /// Has `work` make a round of changes, which become visible together, or not at all if it
-    /// fails.
+    /// fails. Only one thread at a time may change the rows.
     pub(crate) fn change<T>(
         &self,
         work: impl FnOnce(&mut WriteBatch<'_>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
         let spare = std::mem::take(&mut *self.inner.spare.lock());
-        let (mut changes, done) = self.look(|view| {
+        let ((mut changes, totals), done) = self.look(|view| {
             let mut draft = WriteBatch::new(view, spare);
             let done = work(&mut draft);
             (draft.finish(), done)
         })?;
         let done = done?;
-        self.merge(&changes)?;
+        self.merge(&changes, totals)?;
         changes.clear();
         *self.inner.spare.lock() = changes;
         Ok(done)
     }
 
     /// Waits when far more was applied than the disk has taken.
-    fn merge(&self, changes: &Memtable) -> Result<(), StoreError> {
+    fn merge(&self, changes: &Memtable, totals: RowTotals) -> Result<(), StoreError> {
         let bytes = {
             let mut tables = self.inner.tables.write();
+            tables.totals = totals;
             tables.merge(changes, &self.inner.cache)
         };
         if bytes < self.inner.options.table_bytes {
@@ -308,6 +375,18 @@ impl Store {
         if failed { Err(StoreError::Stopped) } else { Ok(()) }
     }
 
+    /// Refuses all further reads and writes, and has the flusher report that.
+    fn fail(&self) {
+        self.inner.failed.store(true, Ordering::Release);
+        self.inner.pace.lock().wanted = true;
+        self.inner.paced.notify_all();
+    }
+
+    /// The sums of all rows.
+    pub(crate) fn totals(&self) -> RowTotals {
+        self.inner.tables.read().totals
+    }
+
     /// Bytes in memory that the disk does not have.
     #[must_use]
     pub fn table_bytes(&self) -> usize {
@@ -331,18 +410,19 @@ impl Store {
     pub(crate) fn close(&self) {
         self.inner.failed.store(true, Ordering::Release);
         let nothing: Arc<dyn Rows> = Arc::new(MemoryRows::default());
-        *self.inner.tables.write() = Memtables::new(nothing);
+        *self.inner.tables.write() = Memtables::new(nothing, RowTotals::default());
     }
 
     /// Notes that the rows must be rebuilt at the next start.
     fn suspect(&self) {
-        self.inner.failed.store(true, Ordering::Release);
         tracing::error!("the row store is damaged; start the node again to rebuild it");
-        if let Some(dir) = &self.inner.disk.lock().dir
-            && let Err(error) = write_durably(&dir.join("SUSPECT"), &[])
+        // Before the failure is known, which ends the process.
+        if let Some(dir) = &self.inner.dir
+            && let Err(error) = Self::condemn(dir)
         {
             tracing::error!(%error, "the damaged store could not be marked");
         }
+        self.fail();
     }
 }
 

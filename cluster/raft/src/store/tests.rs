@@ -9,7 +9,7 @@ use proto::{
 };
 
 use super::{
-    FORMAT, FORMAT_KEY, Options, Store,
+    FORMAT, FORMAT_KEY, Options, POSITION_KEY, RowTotals, Store, StoreError,
     generation::{generation_path, open_generation, redo_path, set_current, write_redo},
     migration::FORMAT_ALL_IN_SLED,
     row_file::{FrameReader, FrameWriter},
@@ -29,6 +29,13 @@ fn batch(changes: &[(u8, Option<u16>)]) -> Batch {
             None => batch.remove(row(*key)),
         }
     }
+    batch
+}
+
+/// Rows are checked only if they say how far they have come.
+fn position() -> Batch {
+    let mut batch = Batch::new();
+    batch.put(POSITION_KEY.to_vec(), vec![0, 0]);
     batch
 }
 
@@ -59,6 +66,8 @@ enum Step {
     Flush,
     Reopen,
     Copy,
+    Rewrite,
+    Merge,
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -68,6 +77,8 @@ fn step() -> impl Strategy<Value = Step> {
         2 => Just(Step::Flush),
         1 => Just(Step::Reopen),
         1 => Just(Step::Copy),
+        1 => Just(Step::Rewrite),
+        1 => Just(Step::Merge),
     ]
 }
 
@@ -82,6 +93,7 @@ proptest! {
     ) {
         let dir = tempfile::tempdir().unwrap();
         let mut store = open(dir.path());
+        store.commit(position()).unwrap();
         let mut model = Memory::default();
         for step in steps {
             match step {
@@ -95,6 +107,12 @@ proptest! {
                     store.close();
                     store = open(dir.path());
                 }
+                Step::Rewrite => store.rewrite_sled().unwrap(),
+                Step::Merge => {
+                    store.merge_segments().unwrap();
+                    store.verify_segments().unwrap();
+                    prop_assert!(store.segment_stats().count <= 1);
+                }
                 Step::Copy => {
                     let (bytes, header) = store.export(Vec::new(), |_| 7_u32).unwrap();
                     prop_assert_eq!(header, 7);
@@ -104,6 +122,9 @@ proptest! {
                     store.import::<_, u32>(Cursor::new(bytes)).unwrap();
                 }
             }
+            let mut totals = RowTotals::default();
+            scan(&model, b"i", b"j", Direction::Up).iter().for_each(|(key, value)| totals.add(key, value));
+            prop_assert_eq!(store.totals(), totals);
             for direction in [Direction::Up, Direction::Down] {
                 let seen = store.read(|view| scan(view, &row(from), &row(to), direction)).unwrap();
                 prop_assert_eq!(seen, scan(&model, &row(from), &row(to), direction));
@@ -135,7 +156,7 @@ fn a_flush_that_was_cut_off_counts_whole_once_its_redo_file_is_there_and_not_at_
         store.flush().unwrap();
         drop(store);
 
-        let (disk, _) = open_generation(dir.path(), 0, 1 << 20).unwrap();
+        let (disk, ..) = open_generation(dir.path(), 0, 1 << 20).unwrap();
         let flushed = batch(&after);
         let mut changes: Vec<_> = flushed.iter().collect();
         disk.append(&mut changes).unwrap();
@@ -192,6 +213,7 @@ fn a_damaged_segment_stops_the_store_read_or_not_and_is_put_aside_at_the_next_st
         let store = open(dir.path());
         let mut messages = Batch::new();
         (0..3).for_each(|number| messages.put(vec![b'i', b's', number], vec![number; 5_000]));
+        store.commit(position()).unwrap();
         store.commit(messages).unwrap();
         store.flush().unwrap();
         drop(store);
@@ -289,4 +311,54 @@ fn a_snapshot_with_any_byte_changed_or_cut_is_refused() {
         assert!(twin.import::<_, ()>(Cursor::new(&bytes[..at])).is_err(), "cut at {at}");
         assert_eq!(rows(&twin), [], "nothing of a refused snapshot stays");
     }
+}
+
+/// A closed store with a position, and rows 1 in sled and 5 in a segment.
+fn stored(value: u16) -> tempfile::TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open(dir.path());
+    store.commit(position()).unwrap();
+    store.commit(batch(&[(1, Some(value)), (5, Some(value))])).unwrap();
+    store.flush().unwrap();
+    dir
+}
+
+fn damage_at_the_start(dir: &Path) -> Option<StoreError> {
+    Store::open(dir, Options::default()).unwrap().1
+}
+
+#[test]
+fn a_write_that_sled_has_lost_is_noticed_at_the_start() {
+    let losses: [fn(&SledRows); 2] =
+        [|sled| sled.write(&[(&row(1), None)]).unwrap(), |sled| sled.forget_last_flush()];
+    for lose in losses {
+        let dir = stored(1);
+        let sled = SledRows::open(&generation_path(dir.path(), 0), 1 << 20).unwrap();
+        lose(&sled);
+        sled.sync().unwrap();
+        drop(sled);
+        assert!(matches!(damage_at_the_start(dir.path()), Some(StoreError::WrongSum)));
+    }
+}
+
+#[test]
+fn the_segment_of_another_store_is_noticed_at_the_start() {
+    let [own, other] = [1, 2].map(stored);
+    let segment = |dir: &Path| generation_path(dir, 0).join("segments/1-1.segment");
+    fs::copy(segment(other.path()), segment(own.path())).unwrap();
+    assert!(matches!(damage_at_the_start(own.path()), Some(StoreError::Segment(_))));
+}
+
+#[test]
+fn rows_that_an_earlier_program_has_changed_get_a_new_sum() {
+    let dir = stored(1);
+    let sled = SledRows::open(&generation_path(dir.path(), 0), 1 << 20).unwrap();
+    sled.write(&[(POSITION_KEY, Some(&[1, 1])), (&row(1), None)]).unwrap();
+    sled.sync().unwrap();
+    drop(sled);
+
+    let store = open(dir.path());
+    let position = store.read(|view| view.get(POSITION_KEY)).unwrap().unwrap();
+    assert_eq!(RowTotals::detach(&position), (&[1, 1][..], Some(store.totals())));
+    assert_eq!(store.totals().bytes(), 303);
 }

@@ -25,6 +25,7 @@ use crate::{
     error::error_chain,
     file::{free_bytes, rename_durably},
     hello::{self, Hello},
+    integrity::cluster_id,
     level::{Incompatible, LevelRow, LocalLevel, set_hold},
     log_time::ClusterClock,
     membership::{self, ChangeError, MembershipManager},
@@ -32,6 +33,8 @@ use crate::{
     store::{Store, StoreError},
 };
 
+/// How the name of the backup before a raise begins.
+pub(crate) const BACKUP_PREFIX: &str = "before-level-";
 const POLL_EVERY: Duration = Duration::from_secs(1);
 const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 const BACKUP_AGAIN_AFTER: Duration = Duration::from_secs(60);
@@ -132,12 +135,16 @@ impl Upgrader {
         }
     }
 
-    /// Polls and raises until the cluster is at this program's highest level.
+    /// Polls and raises until the cluster is at this program's highest level, and has its id.
     pub(crate) async fn run(self: Arc<Self>) {
         let wait = self.local.options.raise_after;
         loop {
             self.detect_missed_raise(&self.poll().await);
-            if self.local.get() >= self.local.options.highest {
+            // The leader that raised the level may have died before its next entry.
+            if self.raft.is_leader() {
+                let _deposed = self.name_cluster().await;
+            }
+            if self.local.get() >= self.local.options.highest && !self.lacks_id() {
                 return;
             }
             if self.raft.is_leader()
@@ -194,9 +201,26 @@ impl Upgrader {
 
     /// Writes the entry, and returns when this node has applied it.
     pub(crate) async fn commit(&self, to: Level) -> Result<(), ChangeError> {
-        let written = self.raft.client_write(CommandBatch::raise(self.clock.log_time(), to));
-        let written = timeout(COMMIT_WITHIN, written).await.map_err(|_| ChangeError::NoLeader)?;
-        written.map(drop).map_err(membership::refused)
+        self.write(CommandBatch::raise(self.clock.log_time(), to)).await?;
+        self.name_cluster().await
+    }
+
+    /// Gives the cluster its id, if it is at that level and has none.
+    pub(crate) async fn name_cluster(&self) -> Result<(), ChangeError> {
+        if !self.lacks_id() {
+            return Ok(());
+        }
+        self.write(CommandBatch::name(self.clock.log_time(), cluster_id::draw())).await
+    }
+
+    fn lacks_id(&self) -> bool {
+        self.local.get() >= Level::RELEASE_0_4
+            && matches!(self.store.read(cluster_id::read), Ok(None))
+    }
+
+    async fn write(&self, entry: CommandBatch) -> Result<(), ChangeError> {
+        let written = timeout(COMMIT_WITHIN, self.raft.client_write(entry)).await;
+        written.map_err(|_| ChangeError::NoLeader)?.map(drop).map_err(membership::refused)
     }
 
     /// A single node has no waiting time, so this backup is its way back.
@@ -223,7 +247,7 @@ fn write_backup(store: &Store, dir: &Path, to: Level) -> Result<(), StoreError> 
     if free_bytes(dir)? < store.disk_bytes().saturating_mul(4) {
         return Err(io::Error::from(io::ErrorKind::StorageFull).into());
     }
-    let path = dir.join(format!("before-level-{to}.backup"));
+    let path = dir.join(format!("{BACKUP_PREFIX}{to}.backup"));
     let part = path.with_extension("part");
     let write = || -> Result<(), StoreError> {
         let (file, _) = store.export(BufWriter::new(File::create(&part)?), machine::header)?;

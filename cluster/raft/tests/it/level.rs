@@ -47,7 +47,8 @@ async fn restored(
     backup: impl std::io::Read + Send + 'static,
 ) -> Result<(), StartError> {
     let (dir, member) = (site.path(id), site.member(id));
-    tokio::task::spawn_blocking(move || restore(backup, &dir, NodeId(id), member)).await.unwrap()
+    let restored = tokio::task::spawn_blocking(move || restore(backup, &dir, NodeId(id), member));
+    restored.await.unwrap().map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -91,6 +92,7 @@ async fn an_old_a_dead_or_a_holding_learner_keeps_the_level() {
     waits_for("node 2 holds").await;
     first.handle.release_level().await.unwrap();
     until(|| first.handle.level() == Level::MAX && second.handle.level() == Level::MAX).await;
+    until(|| first.handle.identity().is_some() && second.handle.identity().is_some()).await;
     assert!(backup(&first) == backup(&second));
 }
 

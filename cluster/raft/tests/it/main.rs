@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod harness;
+mod integrity;
 #[cfg(test)]
 mod level;
 #[cfg(test)]

@@ -2,11 +2,11 @@
 
 use std::{fs, io::Write};
 
-use cluster_raft::{Role, Start, StartError, log::LogError, restore, verify};
+use cluster_raft::{Role, Start, StartError, restore, verify};
 use proto::id::NodeId;
 use tokio::time::timeout;
 
-use crate::harness::{PATIENCE, Site, agree, check, copy_dir, write};
+use crate::harness::{PATIENCE, Site, agree, check, write};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rows_that_were_deleted_or_damaged_are_made_again_from_snapshot_and_log() {
@@ -87,27 +87,12 @@ async fn a_backup_of_a_running_node_becomes_a_new_cluster() {
     tokio::task::spawn_blocking(restored).await.unwrap();
     let node = other.run(9, Start::Bootstrap).await;
     assert_eq!(agree(&[&node]).await.len(), 50);
+    let (old, new) = (nodes[0].handle.identity().unwrap(), node.handle.identity().unwrap());
+    assert!(new.id != old.id && new.forked_from(old.id).is_some(), "{old:?} {new:?}");
+    assert_eq!(node.handle.faults(), []);
     let joined = other.run(10, Start::Join).await;
     node.handle.add(NodeId(10), other.member(10), Role::Voter).await.unwrap();
     all.extend(write(joined.clone(), "new".into(), 10).await);
     check(&agree(&[&node, &joined]).await, &all);
     assert_eq!(all.len(), 60);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_log_that_is_damaged_in_the_middle_does_not_start() {
-    let site = Site::new();
-    let node = site.run(1, Start::Bootstrap).await;
-    write(node.clone(), "w".into(), 20).await;
-    node.stop().await;
-    let kept = site.dir.path().join("kept");
-    copy_dir(&site.path(1), &kept);
-    let segment = site.path(1).join("log").join(format!("{:016x}.log", 0));
-    let mut bytes = fs::read(&segment).unwrap();
-    bytes[500] ^= 4;
-    fs::write(&segment, bytes).unwrap();
-    let config = site.config(1, Start::Bootstrap);
-    let outcome = cluster_raft::start(config, crate::harness::List::default()).await;
-    let error = outcome.map(|_| ()).unwrap_err();
-    assert!(matches!(error, StartError::Log(LogError::Damaged { .. })), "{error:?}");
 }

@@ -47,6 +47,10 @@ impl BloomFilter {
         self.is_complete.store(true, Ordering::Release);
     }
 
+    pub(super) fn is_complete(&self) -> bool {
+        self.is_complete.load(Ordering::Acquire)
+    }
+
     /// Notes a key that is, or is about to be, on disk.
     pub(super) fn add(&self, key: Key<'_>) {
         for (number, (layer, words)) in self.layers.iter().zip(self.layer_words).enumerate() {
@@ -65,7 +69,7 @@ impl BloomFilter {
 
     /// Whether a key is certainly not on disk.
     pub(super) fn is_absent(&self, key: Key<'_>) -> bool {
-        self.is_complete.load(Ordering::Acquire)
+        self.is_complete()
             && !self.layers.iter().map_while(OnceLock::get).any(|layer| layer.contains(key))
     }
 }

@@ -3,8 +3,7 @@
 use std::{
     fs,
     io::{self, Read, Write},
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
+    sync::Arc,
 };
 
 use proto::{
@@ -20,6 +19,7 @@ use super::{
     migration::FORMAT_ALL_IN_SLED,
     row_file::{FrameReader, FrameWriter},
     rows::{MemoryRows, Rows, as_changes, import_rows},
+    totals::{POSITION_KEY, RowTotals, TotalsCheck},
     undo::{UndoLog, UndoReader},
 };
 use crate::level::LevelRow;
@@ -37,6 +37,24 @@ struct Source {
     undo_log: Arc<UndoLog>,
 }
 
+/// Writes rows, and adds them up.
+struct CheckedWriter<W> {
+    frames: FrameWriter<W>,
+    level: Level,
+    check: TotalsCheck,
+}
+
+impl<W: Write> CheckedWriter<W> {
+    fn row(&mut self, key: &[u8], mut value: &[u8]) -> io::Result<()> {
+        self.check.row(key, value);
+        // Below this level, every release exports the same bytes.
+        if key == POSITION_KEY && self.level < Level::RELEASE_0_4 {
+            value = RowTotals::detach(value).0;
+        }
+        self.frames.row(key, Some(value))
+    }
+}
+
 impl Store {
     /// Writes every row as it is now, behind a header made of the same state. Writes, flushes
     /// and imports go on meanwhile; see [`super::undo`].
@@ -45,27 +63,14 @@ impl Store {
         into: W,
         header: impl FnOnce(&dyn View) -> H,
     ) -> Result<(W, H), StoreError> {
-        let begun = self.begin_export(header);
-        let (source, level, header) = begun.inspect_err(|error| self.note_damage(error))?;
+        let (source, level, header) = self.begin_export(header)?;
 
-        let mut writer = FrameWriter::begin(into, level, &header)?;
-        if let Err(error) = self.write_rows(&mut writer, &source) {
-            // Damage in rows that an import has replaced says nothing about the new ones.
-            let is_current = Arc::ptr_eq(&source.rows, &self.inner.tables.read().rows);
-            if is_current {
-                self.note_damage(&error);
-            }
-            return Err(error);
-        }
-        Ok((writer.end()?.0, header))
-    }
-
-    /// No later snapshot would get past damaged rows either: they are rebuilt at the next start.
-    fn note_damage(&self, error: &StoreError) {
-        if matches!(error, StoreError::Sled(_) | StoreError::Panicked) || error.is_damaged_segment()
-        {
-            self.suspect();
-        }
+        let frames = FrameWriter::begin(into, level, &header)?;
+        let mut writer = CheckedWriter { frames, level, check: TotalsCheck::default() };
+        // Without its end the file is refused, so damage is never passed on.
+        let written = self.write_rows(&mut writer, &source).and_then(|()| writer.check.finish());
+        written.inspect_err(|error| self.note_damage_in(&source.rows, error))?;
+        Ok((writer.frames.end()?.0, header))
     }
 
     /// Brings the disk up to date, and has every later flush preserve what it replaces.
@@ -74,18 +79,13 @@ impl Store {
         header: impl FnOnce(&dyn View) -> H,
     ) -> Result<(Source, Level, H), StoreError> {
         let mut disk = self.disk();
-        if let Err(error) = self.flush_held(&disk, Duration::ZERO) {
-            // What was not flushed is set aside in memory, and the next flush would put other
-            // changes in its place.
-            self.inner.failed.store(true, Ordering::Release);
-            return Err(error);
-        }
+        self.flush_now(&disk)?;
 
         let rows = self.rows_on_disk()?;
-        let header = caught(|| header(&RowsView(&*rows)))?;
-        let level = caught(|| LevelRow::read(&RowsView(&*rows)))?.level;
+        let read = caught(|| (header(&RowsView(&*rows)), LevelRow::read(&RowsView(&*rows)).level));
+        let (header, level) = read.inspect_err(|error| self.note_damage_in(&rows, error))?;
 
-        let undo_log = Arc::new(UndoLog::create(disk.dir.as_deref())?);
+        let undo_log = Arc::new(UndoLog::create(self.inner.dir.as_deref())?);
         disk.undo_logs.retain(|earlier| earlier.strong_count() > 0);
         disk.undo_logs.push(Arc::downgrade(&undo_log));
         Ok((Source { rows, undo_log }, level, header))
@@ -93,7 +93,7 @@ impl Store {
 
     fn write_rows<W: Write>(
         &self,
-        writer: &mut FrameWriter<W>,
+        writer: &mut CheckedWriter<W>,
         Source { rows, undo_log }: &Source,
     ) -> Result<(), StoreError> {
         let mut undo = UndoReader::new(undo_log);
@@ -107,9 +107,9 @@ impl Store {
                 let has_changed = write_old_rows(writer, &mut undo, key)?;
                 if key == FORMAT_KEY {
                     // Every release exports the same bytes, and an import replaces this row.
-                    writer.row(key, Some(FORMAT_ALL_IN_SLED))?;
+                    writer.row(key, FORMAT_ALL_IN_SLED)?;
                 } else if !has_changed {
-                    writer.row(key, Some(value))?;
+                    writer.row(key, value)?;
                 }
             }
 
@@ -121,7 +121,7 @@ impl Store {
         Ok(())
     }
 
-    fn rows_on_disk(&self) -> Result<Arc<dyn Rows>, StoreError> {
+    pub(super) fn rows_on_disk(&self) -> Result<Arc<dyn Rows>, StoreError> {
         let rows = Arc::clone(&self.inner.tables.read().rows);
         // Only now: the rows of a closed store are empty, which would pass for their end.
         self.check()?;
@@ -134,35 +134,53 @@ impl Store {
         let mut disk = self.disk();
         let (mut reader, header) = FrameReader::begin(from)?;
         let next = disk.generation.saturating_add(1);
-        let rows: Arc<dyn Rows> = match &disk.dir {
+        let rows: Arc<dyn Rows> = match &self.inner.dir {
             Some(dir) => {
                 Arc::new(create_empty_generation(dir, next, self.inner.options.sled_bytes)?)
             }
             None => Arc::new(MemoryRows::default()),
         };
-        while let Some(some) = reader.rows()? {
-            import_rows(&*rows, as_changes(&some))?;
-        }
+        let totals = read_into(&*rows, &mut reader).inspect_err(|_| rows.discard())?;
         if caught(|| LevelRow::read(&RowsView(&*rows)))?.level != reader.level {
             return Err(StoreError::Format);
         }
-        finish_generation(disk.dir.as_deref(), next, &*rows)?;
+        finish_generation(self.inner.dir.as_deref(), next, &*rows)?;
 
         let mut tables = self.inner.tables.write();
         self.inner.cache.clear();
-        let replaced = std::mem::replace(&mut *tables, Memtables::new(rows));
+        let replaced = std::mem::replace(&mut *tables, Memtables::new(rows, totals));
         drop(tables);
 
         // Exports in progress go on with the old rows, which no flush changes any more.
         disk.undo_logs.clear();
         replaced.rows.discard();
-        if let Some(dir) = &disk.dir {
+        if let Some(dir) = &self.inner.dir {
             // What stays is removed when the store is next opened.
             let _stays = fs::remove_file(redo_path(dir, disk.generation));
         }
         disk.generation = next;
         Ok(header)
     }
+}
+
+/// Fills an empty generation from a file, and stores the totals with its position.
+fn read_into(
+    rows: &dyn Rows,
+    reader: &mut FrameReader<impl Read>,
+) -> Result<RowTotals, StoreError> {
+    let mut check = TotalsCheck::default();
+    while let Some(some) = reader.rows()? {
+        for (key, value) in &some {
+            value.iter().for_each(|value| check.row(key, value));
+        }
+        import_rows(rows, as_changes(&some))?;
+    }
+
+    let totals = check.finish()?;
+    if let Some(position) = rows.get(POSITION_KEY)? {
+        rows.write(&[(POSITION_KEY, Some(&totals.attach_to(&position)))])?;
+    }
+    Ok(totals)
 }
 
 /// The next rows on disk, which a flush may be changing.
@@ -179,14 +197,14 @@ fn scan_slice(rows: &dyn Rows, from: &[u8]) -> Result<Vec<Row>, StoreError> {
 
 /// Writes the old values of the changed rows up to `last`. Returns whether that key has changed.
 fn write_old_rows<W: Write>(
-    writer: &mut FrameWriter<W>,
+    writer: &mut CheckedWriter<W>,
     undo: &mut UndoReader<'_>,
     last: &[u8],
 ) -> io::Result<bool> {
     let mut has_changed = false;
     while let Some((key, value)) = undo.next_up_to(last)? {
         if let Some(value) = value {
-            writer.row(&key, Some(&value))?;
+            writer.row(&key, &value)?;
         }
         has_changed = key == last;
     }

@@ -2,6 +2,7 @@
 
 use std::{
     fs, io,
+    path::Path,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -11,12 +12,16 @@ use std::{
 
 use proto::store::{Direction, ScanControl};
 
-use super::{Change, Rows, SledRows};
-use crate::store::{
-    KEY_END, StoreError,
-    bloom::BloomFilter,
-    cache::Key,
-    segments::{SegmentStats, Segments, is_in_segments, split_range},
+use super::{Change, Rows, SledRows, Verifier};
+use crate::{
+    file::remove_dir_if_there,
+    store::{
+        KEY_END, StoreError,
+        bloom::BloomFilter,
+        cache::Key,
+        segments::{SegmentList, SegmentStats, Segments, is_in_segments, split_range},
+        totals::{POSITION_KEY, RowSum, RowTotals},
+    },
 };
 
 /// The folder of the segments, inside that of sled.
@@ -26,7 +31,7 @@ const SEGMENTS_DIR: &str = "segments";
 /// until no thread uses the folder.
 pub(in crate::store) struct DiskRows {
     filter: Arc<BloomFilter>,
-    _filter_reader: Option<FilterReader>,
+    _segment_reader: Option<SegmentReader>,
     segments: Segments,
     sled: SledRows,
 }
@@ -37,21 +42,63 @@ impl DiskRows {
         let dir = sled.dir().join(SEGMENTS_DIR);
         fs::create_dir(&dir)?;
 
-        let filter = Arc::new(BloomFilter::new(true));
-        Ok(Self { filter, _filter_reader: None, segments: Segments::open(&dir, 0)?, sled })
+        let segments = Segments::open(&dir, sled.store_id()?, 0)?;
+        Ok(Self { filter: Arc::new(BloomFilter::new(true)), _segment_reader: None, segments, sled })
     }
 
-    /// Opens the segments that belong to the rows in `sled`.
-    pub(in crate::store) fn open(sled: SledRows) -> Result<Self, StoreError> {
-        let segments = Segments::open(&sled.dir().join(SEGMENTS_DIR), sled.last_flush()?)?;
+    /// Opens the segments that belong to the rows in `sled`, and returns the totals of both.
+    ///
+    /// When sled meets a wrong checksum in its log, it skips what follows and reads on. So all of
+    /// its rows are compared with their sum here.
+    pub(in crate::store) fn open(sled: SledRows) -> Result<(Self, RowTotals), StoreError> {
+        let stated = stated_totals(&sled)?;
+        let filter = Arc::new(BloomFilter::new(false));
+        let mut totals = RowTotals::default();
+        sled.scan_all(&mut |key, value| {
+            filter.add(Key::new(key));
+            totals.add(key, value);
+        })?;
+        if stated.is_some_and(|stated| stated.sled != totals.sled) {
+            return Err(StoreError::WrongSum);
+        }
+
+        let dir = sled.dir().join(SEGMENTS_DIR);
+        let segments = Segments::open(&dir, sled.store_id()?, sled.last_flush()?)?;
         // A table may begin with millions of removals. They are passed now, while nobody waits.
         for part in split_range(&[], KEY_END).into_iter().filter(|part| is_in_segments(part.0)) {
             segments.scan(part, Direction::Up, &mut |_, _| ScanControl::Stop)?;
         }
 
-        let filter = Arc::new(BloomFilter::new(false));
-        let reader = FilterReader::start(&sled, &segments, Arc::clone(&filter))?;
-        Ok(Self { filter, _filter_reader: Some(reader), segments, sled })
+        // Segments have checksums, so they can be added up while the node serves. But sled says
+        // which of them count, and may have lost just that.
+        let flushed = sled.totals_of_last_flush()?.map(|totals| totals.segments);
+        let known = stated.map(|stated| stated.segments).filter(|sum| Some(*sum) == flushed);
+        let reader = known.map(|sum| SegmentReader::start(&segments, &filter, sum)).transpose()?;
+        totals.segments = match known {
+            Some(sum) => sum,
+            None => read_segments(&segments.list(), &filter, || false)?.unwrap_or_default(),
+        };
+        if stated.is_some_and(|stated| stated != totals) {
+            return Err(StoreError::WrongSum);
+        }
+        Ok((Self { filter, _segment_reader: reader, segments, sled }, totals))
+    }
+
+    fn copy(&self, path: &Path, cache_bytes: u64) -> Result<Self, StoreError> {
+        remove_dir_if_there(path)?;
+        let sled = SledRows::open(path, cache_bytes)?;
+        let copied = self.sled.copy_into(&sled)?;
+        let stated = stated_totals(&self.sled)?;
+        if stated.is_some_and(|stated| stated.sled != copied.sled) {
+            return Err(StoreError::WrongSum);
+        }
+
+        let segments = self.segments.link_into(&path.join(SEGMENTS_DIR))?;
+        // The filter is shared, because it also has the keys that wait in the memtable.
+        let filter = Arc::clone(&self.filter);
+        let unread = stated.filter(|_| !filter.is_complete());
+        let reader = unread.map(|stated| SegmentReader::start(&segments, &filter, stated.segments));
+        Ok(Self { filter, _segment_reader: reader.transpose()?, segments, sled })
     }
 }
 
@@ -121,6 +168,29 @@ impl Rows for DiskRows {
         Ok(())
     }
 
+    fn merge_if_due(&self, live_bytes: u64) {
+        self.segments.merge_if_due(live_bytes);
+    }
+
+    fn merge_segments(&self) -> Result<(), StoreError> {
+        self.segments.merge_all()
+    }
+
+    fn segment_verifier(&self) -> Result<Verifier, StoreError> {
+        let list = self.segments.list();
+        let stated = stated_totals(&self.sled)?;
+        Ok(Box::new(move || {
+            list.verify_files()?;
+            let sum = sum_of(&list, |_| ScanControl::Continue)?;
+            let is_wrong = stated.is_some_and(|stated| Some(stated.segments) != sum);
+            if is_wrong { Err(StoreError::WrongSum) } else { Ok(()) }
+        }))
+    }
+
+    fn copy_to(&self, path: &Path, cache_bytes: u64) -> Result<Arc<dyn Rows>, StoreError> {
+        Ok(Arc::new(self.copy(path, cache_bytes)?))
+    }
+
     fn disk_bytes(&self) -> u64 {
         self.sled.disk_bytes().saturating_add(self.segments.stats().bytes)
     }
@@ -134,42 +204,64 @@ impl Rows for DiskRows {
     }
 }
 
-/// The thread that shows a filter what was on disk before.
-struct FilterReader {
+/// The totals that are stored with the position; `None` if an earlier program wrote it.
+fn stated_totals(sled: &SledRows) -> Result<Option<RowTotals>, StoreError> {
+    Ok(sled.get(POSITION_KEY)?.and_then(|position| RowTotals::detach(&position).1))
+}
+
+/// Adds up the rows in segments, and shows their keys to `on_key`. `None` if that stopped it.
+fn sum_of(
+    list: &SegmentList,
+    mut on_key: impl FnMut(&[u8]) -> ScanControl,
+) -> Result<Option<RowSum>, StoreError> {
+    let mut totals = RowTotals::default();
+    let control = list.scan_all(&mut |key, value| {
+        totals.add(key, value);
+        on_key(key)
+    })?;
+    Ok((control == ScanControl::Continue).then_some(totals.segments))
+}
+
+/// Completes a filter with the keys in segments, and adds up their rows. `None` if it was stopped.
+fn read_segments(
+    list: &SegmentList,
+    filter: &BloomFilter,
+    is_stopped: impl Fn() -> bool,
+) -> Result<Option<RowSum>, StoreError> {
+    let sum = sum_of(list, |key| {
+        filter.add(Key::new(key));
+        if is_stopped() { ScanControl::Stop } else { ScanControl::Continue }
+    })?;
+    Ok(sum.inspect(|_| filter.complete()))
+}
+
+/// The thread that reads the segments after a start, for the filter and to compare their sum.
+struct SegmentReader {
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl FilterReader {
-    fn start(sled: &SledRows, segments: &Segments, filter: Arc<BloomFilter>) -> io::Result<Self> {
+impl SegmentReader {
+    fn start(segments: &Segments, filter: &Arc<BloomFilter>, stated: RowSum) -> io::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
         let is_stopped = Arc::clone(&stop);
-        let keys_in_sled = sled.keys();
-        let keys_in_segments = segments.keys();
+        let filter = Arc::clone(filter);
+        let list = segments.list();
         let report = segments.failure_reporter();
 
-        let read = move || {
-            let is_stopped = || is_stopped.load(Ordering::Acquire);
-            let mut add = |key: &[u8]| {
-                filter.add(Key::new(key));
-                if is_stopped() { ScanControl::Stop } else { ScanControl::Continue }
+        // The node is rebuilt now, and not when a backup meets the damage.
+        let read =
+            move || match read_segments(&list, &filter, || is_stopped.load(Ordering::Acquire)) {
+                Ok(Some(sum)) if sum != stated => report(StoreError::WrongSum),
+                Ok(_) => {}
+                Err(error) => report(error),
             };
-
-            match keys_in_sled(&mut add).and_then(|()| keys_in_segments(&mut add)) {
-                Ok(()) if is_stopped() => {}
-                Ok(()) => filter.complete(),
-                // The node is rebuilt now, and not when a backup meets the damage.
-                Err(error) if error.is_damaged_segment() => report(error),
-                // A later read of such a row hits the same error.
-                Err(error) => tracing::warn!(%error, "the stored rows could not all be read"),
-            }
-        };
         let thread = thread::Builder::new().name("filter".into()).spawn(read)?;
         Ok(Self { stop, thread: Some(thread) })
     }
 }
 
-impl Drop for FilterReader {
+impl Drop for SegmentReader {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Release);
         // It holds the files; if it panicked, the filter stays incomplete and nothing else is lost.

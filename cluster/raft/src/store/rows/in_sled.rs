@@ -14,11 +14,12 @@ use std::{
 
 use proto::store::{Direction, ScanControl};
 
-use super::{Change, KeyVisitor};
+use super::{Change, as_changes};
 use crate::store::{
     StoreError,
     block::{self, Reader},
     fence,
+    totals::{POSITION_KEY, RowTotals},
 };
 
 /// First byte of the keys of blocks; the block of this alone holds what lies before every other.
@@ -28,6 +29,12 @@ const FENCES: &str = "fences";
 /// The tree that has [`LAST_FLUSH`]. That is no row, because it must stay out of snapshots.
 const SEGMENTS: &str = "segments";
 const LAST_FLUSH: &str = "last-flush";
+/// A copy of the position's row, written together with [`LAST_FLUSH`].
+const FLUSHED_POSITION: &str = "flushed-position";
+/// A random number that the segments of these rows are stamped with.
+const STORE_ID: &str = "store-id";
+/// A copy is written in pieces of so many rows.
+const COPY_ROWS: usize = 4096;
 /// Blocks in one sled batch; larger ones hold its readers up for longer and are no faster.
 const BATCH_BLOCKS: usize = 64;
 /// A scan tells sled of one access for so many bytes; see [`count_accesses`].
@@ -100,21 +107,68 @@ impl SledRows {
         Ok(block::find(&block, key)?.map(<[u8]>::to_vec))
     }
 
-    /// Returns a function that shows the key of every row. Another thread can call it.
-    pub(super) fn keys(&self) -> impl FnOnce(KeyVisitor<'_>) -> Result<(), StoreError> + use<> {
-        let db = self.db.clone();
-        move |visit| {
-            let mut blocks = db.iter();
-            while let Some((name, block)) = guarded(|| blocks.next().transpose())? {
-                count_accesses(&db, &name, &block)?;
-                for row in Reader::new(&block) {
-                    if visit(row?.0) == ScanControl::Stop {
-                        return Ok(());
-                    }
-                }
+    /// Shows every row. Nothing may be written meanwhile.
+    pub(super) fn scan_all(&self, visit: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), StoreError> {
+        self.for_each_block(|block| {
+            for row in Reader::new(block) {
+                let (key, value) = row?;
+                visit(key, value);
             }
             Ok(())
+        })
+    }
+
+    /// Writes everything into an empty sled, and returns the totals of the rows.
+    pub(super) fn copy_into(&self, new: &Self) -> Result<RowTotals, StoreError> {
+        let mut totals = RowTotals::default();
+        let mut rows = Vec::new();
+        self.for_each_block(|block| {
+            for row in Reader::new(block) {
+                let (key, value) = row?;
+                totals.add(key, value);
+                rows.push((key.to_vec(), Some(value.to_vec())));
+            }
+            if rows.len() >= COPY_ROWS {
+                new.write(&as_changes(&std::mem::take(&mut rows)))?;
+            }
+            Ok(())
+        })?;
+        new.write(&as_changes(&rows))?;
+
+        let store_id = self.store_id()?;
+        guarded(|| new.segments.insert(STORE_ID, &store_id.to_be_bytes()))?;
+        Ok(totals)
+    }
+
+    fn for_each_block(
+        &self,
+        mut visit: impl FnMut(&[u8]) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let mut blocks = self.db.iter();
+        while let Some((name, block)) = guarded(|| blocks.next().transpose())? {
+            count_accesses(&self.db, &name, &block)?;
+            visit(&block)?;
         }
+        Ok(())
+    }
+
+    /// The number that tells the segments of these rows from all others. It is drawn if there is
+    /// none yet.
+    pub(super) fn store_id(&self) -> Result<u64, StoreError> {
+        if let Some(id) = guarded(|| self.segments.get(STORE_ID))? {
+            return Ok(u64::from_be_bytes(id.as_ref().try_into().map_err(|_| StoreError::Format)?));
+        }
+
+        let id: u64 = rand::random();
+        guarded(|| self.segments.insert(STORE_ID, &id.to_be_bytes()))?;
+        self.sync()?;
+        Ok(id)
+    }
+
+    /// The totals that the rows had when [`Self::last_flush`] was stored.
+    pub(super) fn totals_of_last_flush(&self) -> Result<Option<RowTotals>, StoreError> {
+        let position = guarded(|| self.segments.get(FLUSHED_POSITION))?;
+        Ok(position.and_then(|position| RowTotals::detach(&position).1))
     }
 
     /// The number of the last flush whose segment belongs to these rows.
@@ -125,7 +179,17 @@ impl SledRows {
     }
 
     pub(in crate::store) fn set_last_flush(&self, number: u64) -> Result<(), StoreError> {
-        guarded(|| self.segments.insert(LAST_FLUSH, &number.to_be_bytes())).map(drop)
+        let mut batch = sled::Batch::default();
+        batch.insert(LAST_FLUSH, &number.to_be_bytes());
+        batch.insert(FLUSHED_POSITION, self.get(POSITION_KEY)?.unwrap_or_default());
+        guarded(|| self.segments.apply_batch(batch))
+    }
+
+    /// Leaves what a lost [`Self::set_last_flush`] would.
+    #[cfg(test)]
+    pub(in crate::store) fn forget_last_flush(&self) {
+        self.segments.remove(LAST_FLUSH).unwrap();
+        self.segments.remove(FLUSHED_POSITION).unwrap();
     }
 
     pub(super) fn dir(&self) -> &Path {

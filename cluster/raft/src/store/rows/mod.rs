@@ -5,6 +5,8 @@ mod in_sled;
 #[cfg(test)]
 mod tests;
 
+use std::{io, path::Path, sync::Arc};
+
 use parking_lot::RwLock;
 use proto::store::{Batch, Direction, Memory, ScanControl, View};
 
@@ -14,8 +16,8 @@ use super::{SegmentStats, StoreError, cache::Key};
 /// One change to a row.
 pub(super) type Change<'a> = (&'a [u8], Option<&'a [u8]>);
 
-/// Is shown keys until it has seen enough.
-pub(super) type KeyVisitor<'a> = &'a mut dyn FnMut(&[u8]) -> ScanControl;
+/// A check of files that takes long, and holds no lock.
+pub(super) type Verifier = Box<dyn FnOnce() -> Result<(), StoreError>>;
 
 /// Where rows are kept. Not consistent on its own: [`super::Store`] is.
 pub(super) trait Rows: Send + Sync {
@@ -42,6 +44,20 @@ pub(super) trait Rows: Send + Sync {
     fn write(&self, changes: &[Change<'_>]) -> Result<(), StoreError>;
     /// Makes everything that was appended or written durable.
     fn sync(&self) -> Result<(), StoreError>;
+    /// Starts a merge of segments if one is due. Their rows have `live_bytes`.
+    fn merge_if_due(&self, _live_bytes: u64) {}
+    /// Merges all segments into one, and waits for that.
+    fn merge_segments(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+    /// Returns a check of the segments as they are now. No flush may be under way.
+    fn segment_verifier(&self) -> Result<Verifier, StoreError> {
+        Ok(Box::new(|| Ok(())))
+    }
+    /// Makes the same rows in a new folder. No flush may be under way.
+    fn copy_to(&self, _path: &Path, _cache_bytes: u64) -> Result<Arc<dyn Rows>, StoreError> {
+        Err(io::Error::from(io::ErrorKind::Unsupported).into())
+    }
     fn disk_bytes(&self) -> u64;
     fn segment_stats(&self) -> SegmentStats;
     /// Has the files removed when these rows are dropped.

@@ -1,23 +1,30 @@
 //! One segment: an immutable file of sorted rows and removals.
 //!
-//! A file is `partition*, top index, summary`, and a partition is `data block*, index, filter`. An
-//! index is a block too. It has the last key of each block or partition below it, with the place of
-//! that. Only the top index is kept in memory; the rest is left to the kernel's page cache.
+//! A file is `stamp, partition*, top index, summary`, and a partition is `data block*, index,
+//! filter`. An index is a block too. It has the last key of each block or partition below it, with
+//! the place of that. Only the top index is kept in memory; the rest is left to the kernel's page
+//! cache.
+//!
+//! The stamp ties a file to its store and its name. Files of 0.3.0 have none, and that program does
+//! not look before the first partition.
 
 use std::{
     fs::File,
     ops::RangeInclusive,
-    os::unix::fs::FileExt,
+    os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
 };
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{
     block::{Block, CHECKSUM_BYTES, add_checksum, checked, find},
     filter::{LINE_BYTES, StableHash},
 };
-use crate::store::StoreError;
+use crate::{file::uncache, store::StoreError};
+
+const STAMP_MAGIC: [u8; 8] = *b"stoa-seg";
 
 /// The numbers of the first and the last flush whose changes a segment has. They are its name.
 pub(super) type Flushes = RangeInclusive<u64>;
@@ -67,15 +74,19 @@ impl Summary {
 pub(super) struct Segment {
     pub(super) flushes: Flushes,
     pub(super) bytes: u64,
+    /// When its file was written, in seconds since the Unix epoch.
+    pub(super) written_at_s: u64,
     pub(super) summary: Summary,
     pub(super) top_index: Block,
     file: File,
 }
 
 impl Segment {
-    pub(super) fn open(dir: &Path, flushes: Flushes) -> Result<Self, StoreError> {
+    pub(super) fn open(dir: &Path, store_id: u64, flushes: Flushes) -> Result<Self, StoreError> {
         let file = File::open(path(dir, &flushes))?;
-        let bytes = file.metadata()?.len();
+        let metadata = file.metadata()?;
+        let bytes = metadata.len();
+        let written_at_s = u64::try_from(metadata.mtime()).unwrap_or_default();
         let truncated = || StoreError::Segment("its file is truncated");
 
         let end = bytes.checked_sub(Summary::BYTES as u64).ok_or_else(truncated)?;
@@ -85,7 +96,51 @@ impl Segment {
         let offset = summary.top_index_offset;
         let index_bytes = end.checked_sub(offset).and_then(|bytes| usize::try_from(bytes).ok());
         let top_index = read(&file, Extent { offset, bytes: index_bytes.ok_or_else(truncated)? })?;
-        Ok(Self { flushes, bytes, summary, top_index: Block::decode(top_index)?, file })
+        let top_index = Block::decode(top_index)?;
+
+        let segment = Self { flushes, bytes, written_at_s, summary, top_index, file };
+        segment.check_stamp(store_id)?;
+        Ok(segment)
+    }
+
+    fn check_stamp(&self, store_id: u64) -> Result<(), StoreError> {
+        let first_block = match self.top_index.len() {
+            0 => self.summary.top_index_offset,
+            _ => index_value::<Extent>(&self.read_index(0)?, 0)?.offset,
+        };
+        if first_block == 0 {
+            return Ok(());
+        }
+
+        let stamp = stamp(store_id, &self.flushes);
+        let stamp = stamp.as_flattened();
+        if read(&self.file, Extent { offset: 0, bytes: stamp.len() })? != stamp {
+            return Err(StoreError::Segment("its file belongs to another store"));
+        }
+        Ok(())
+    }
+
+    /// Reads from the disk what a scan of the rows does not: the ends of the file and the filters.
+    /// Fails also if the name no longer leads to this file.
+    pub(super) fn verify_file(&self, dir: &Path, store_id: u64) -> Result<(), StoreError> {
+        uncache(&self.file);
+        let named =
+            Self::open(dir, store_id, self.flushes.clone()).map_err(|error| match error {
+                StoreError::Io(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                    StoreError::Segment("its file is missing")
+                }
+                error => error,
+            })?;
+        if named.file.metadata()?.ino() != self.file.metadata()?.ino() {
+            return Err(StoreError::Segment("its file was replaced"));
+        }
+
+        for number in 0..self.top_index.len() {
+            let partition: Partition = index_value(&self.top_index, number)?;
+            let filter = read(&self.file, partition.filter)?;
+            filter.chunks(LINE_BYTES).try_for_each(|line| checked(line).map(drop))?;
+        }
+        Ok(())
     }
 
     /// What this segment says of a key: nothing, removed, or its value.
@@ -133,6 +188,12 @@ impl Segment {
     fn read_block(&self, extent: Extent) -> Result<Block, StoreError> {
         Block::decode(read(&self.file, extent)?)
     }
+}
+
+/// The first bytes of a file.
+pub(super) fn stamp(store_id: u64, flushes: &Flushes) -> [[u8; 8]; 2] {
+    let name = [flushes.start(), flushes.end()].map(|number| number.to_le_bytes());
+    [STAMP_MAGIC, xxh3_64_with_seed(name.as_flattened(), store_id).to_le_bytes()]
 }
 
 pub(super) fn path(dir: &Path, flushes: &Flushes) -> PathBuf {

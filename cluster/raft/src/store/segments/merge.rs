@@ -8,6 +8,7 @@ use std::{
     ops::Range,
     sync::{Arc, atomic::Ordering},
     thread::{self, JoinHandle},
+    time::Duration,
 };
 
 use proto::store::Direction;
@@ -16,19 +17,38 @@ use super::{
     Shared,
     cursor::{Cursor, MergingCursor},
     file::{self, Flushes, Segment},
+    last_flush,
     merge_policy::{Candidate, next_merge},
     writer::SegmentWriter,
 };
-use crate::{file::free_bytes, store::StoreError};
+use crate::{clock, file::free_bytes, store::StoreError};
 
 /// The niceness of a merge's thread: it gets about a tenth of a contested core.
 const MERGE_NICENESS: i32 = 10;
+
+/// A merge on request looks this often whether the running ones have ended.
+const WAIT_EVERY: Duration = Duration::from_millis(20);
 
 /// The state of the merges of one generation.
 #[derive(Default)]
 pub(super) struct Merges {
     running: Vec<Flushes>,
     threads: Vec<JoinHandle<()>>,
+    /// The size of the rows that are not dead, and the last flush that it includes.
+    live_bytes: Option<(u64, u64)>,
+    /// A merge of everything waits for the running ones, so no other may start.
+    is_reserved: bool,
+}
+
+impl Merges {
+    pub(super) const fn note_live_bytes(&mut self, bytes: u64, last_flush: u64) {
+        self.live_bytes = Some((bytes, last_flush));
+    }
+
+    fn live_bytes_of(&self, segments: &[Arc<Segment>]) -> Option<u64> {
+        let (bytes, flush) = self.live_bytes?;
+        (flush == last_flush(segments)).then_some(bytes)
+    }
 }
 
 /// One merge.
@@ -48,19 +68,26 @@ impl Shared {
 
     fn try_start_merge(self: &Arc<Self>) -> io::Result<()> {
         let mut merges = self.merges.lock();
-        if self.is_closing.load(Ordering::Acquire) {
+        if merges.is_reserved || self.is_closing.load(Ordering::Acquire) {
             return Ok(());
         }
 
         let segments = self.segments();
+        let now_s = clock::unix_ms() / 1_000;
         let candidate = |segment: &Arc<Segment>| Candidate {
             bytes: segment.bytes,
             rows: segment.summary.rows,
             removals: segment.summary.removals,
+            age_s: now_s.saturating_sub(segment.written_at_s),
             is_merging: merges.running.iter().any(|merge| merge.contains(segment.flushes.end())),
         };
         let candidates: Vec<_> = segments.iter().map(candidate).collect();
-        let due = next_merge(&candidates, free_bytes(&self.dir)?);
+        let live_bytes = merges.live_bytes_of(&segments);
+        // An idle node comes here every few seconds, and need not ask the disk each time.
+        if next_merge(&candidates, live_bytes, u64::MAX).is_none() {
+            return Ok(());
+        }
+        let due = next_merge(&candidates, live_bytes, free_bytes(&self.dir)?);
         let Some(merge) = due.and_then(|range| Merge::of(&segments, range)) else { return Ok(()) };
 
         let flushes = merge.flushes.clone();
@@ -72,6 +99,25 @@ impl Shared {
         merges.threads.retain(|earlier| !earlier.is_finished());
         merges.threads.push(thread);
         Ok(())
+    }
+
+    /// Merges everything, after the merges that are running.
+    pub(super) fn merge_all(&self) -> Result<(), StoreError> {
+        let mut merges = self.merges.lock();
+        merges.is_reserved = true;
+        while !merges.running.is_empty() {
+            parking_lot::MutexGuard::unlocked(&mut merges, || thread::park_timeout(WAIT_EVERY));
+        }
+        merges.is_reserved = false;
+
+        let segments = self.segments();
+        let Some(merge) = Merge::of(&segments, 0..segments.len()) else { return Ok(()) };
+        merges.running.push(merge.flushes.clone());
+        drop(merges);
+
+        let merged = self.merge(&merge);
+        self.merges.lock().running.retain(|running| *running != merge.flushes);
+        if self.is_closing.load(Ordering::Acquire) { Err(StoreError::Stopped) } else { merged }
     }
 
     /// Waits until no merge runs.
@@ -100,7 +146,7 @@ impl Shared {
     }
 
     fn merge(&self, Merge { flushes, input, older }: &Merge) -> Result<(), StoreError> {
-        let mut writer = SegmentWriter::create(&self.dir, flushes.clone(), older.clone())?;
+        let mut writer = SegmentWriter::create(self, flushes.clone(), older.clone())?;
         let cursors = input.iter().map(|segment| Cursor::seek(segment, &[], Direction::Up));
         let mut changes = MergingCursor::new(cursors.collect::<Result<_, _>>()?);
 

@@ -12,6 +12,7 @@ mod cursor;
 mod file;
 mod filter;
 mod gaps;
+mod list;
 mod merge;
 mod merge_policy;
 mod recover;
@@ -21,6 +22,7 @@ mod tests;
 mod writer;
 
 use std::{
+    fs,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -31,7 +33,6 @@ use std::{
 use parking_lot::{Mutex, RwLock};
 use proto::store::{Direction, ScanControl};
 
-pub(super) use self::tables::{is_in_segments, split_range};
 use self::{
     cursor::{Cursor, MergingCursor},
     file::Segment,
@@ -40,10 +41,12 @@ use self::{
     merge::Merges,
     writer::SegmentWriter,
 };
-use super::{
-    StoreError,
-    rows::{Change, KeyVisitor},
+pub(super) use self::{
+    list::SegmentList,
+    tables::{is_in_segments, split_range},
 };
+use super::{StoreError, rows::Change};
+use crate::file::sync_dir;
 
 /// A scan that passes so many removals before its first row remembers the [`Gap`].
 const GAP_REMOVALS_MIN: usize = 256;
@@ -67,6 +70,8 @@ pub struct SegmentStats {
 /// What the merges use too.
 struct Shared {
     dir: PathBuf,
+    /// What the files are stamped with.
+    store_id: u64,
     /// The oldest first. Readers take the list as it is, and hold no lock while they read.
     list: RwLock<Arc<[Arc<Segment>]>>,
     merges: Mutex<Merges>,
@@ -83,10 +88,11 @@ struct NextSegment {
 
 impl Segments {
     /// Opens those in `dir`, which must have exactly the flushes up to `last_flush`.
-    pub(super) fn open(dir: &Path, last_flush: u64) -> Result<Self, StoreError> {
-        let segments = recover::recover(dir, last_flush)?;
+    pub(super) fn open(dir: &Path, store_id: u64, last_flush: u64) -> Result<Self, StoreError> {
+        let segments = recover::recover(dir, store_id, last_flush)?;
         let shared = Shared {
             dir: dir.to_owned(),
+            store_id,
             list: RwLock::new(segments.into_iter().map(Arc::new).collect()),
             merges: Mutex::default(),
             failure: Mutex::default(),
@@ -118,7 +124,7 @@ impl Segments {
                 none => {
                     let older = self.shared.segments().to_vec();
                     let flush = last_flush(&older) + 1;
-                    none.insert(SegmentWriter::create(&self.shared.dir, flush..=flush, older)?)
+                    none.insert(SegmentWriter::create(&self.shared, flush..=flush, older)?)
                 }
             };
             writer.push(change)?;
@@ -141,7 +147,45 @@ impl Segments {
         if let Some(segment) = self.next.lock().sealed.take() {
             self.shared.publish(segment);
         }
+    }
+
+    /// Starts a merge if one is due. The rows that are not dead have `live_bytes`.
+    pub(super) fn merge_if_due(&self, live_bytes: u64) {
+        self.shared.merges.lock().note_live_bytes(live_bytes, last_flush(&self.shared.segments()));
         self.shared.start_merge();
+    }
+
+    /// Merges all segments that there are now into one, on this thread.
+    pub(super) fn merge_all(&self) -> Result<(), StoreError> {
+        self.shared.merge_all()
+    }
+
+    /// Opens the same segments in a new folder. Merges that are running here are given up.
+    pub(super) fn link_into(&self, dir: &Path) -> Result<Self, StoreError> {
+        // A merge would delete its input meanwhile.
+        self.shared.is_closing.store(true, Ordering::Release);
+        self.shared.join_merges();
+        let linked = self.link_files(dir);
+        self.shared.is_closing.store(false, Ordering::Release);
+
+        Self::open(dir, self.shared.store_id, linked?)
+    }
+
+    /// Returns the number of the last flush.
+    fn link_files(&self, dir: &Path) -> Result<u64, StoreError> {
+        fs::create_dir(dir)?;
+        let segments = self.shared.segments();
+        for segment in segments.iter() {
+            let from = file::path(&self.shared.dir, &segment.flushes);
+            let to = file::path(dir, &segment.flushes);
+            // Some network file systems have no hard links.
+            if fs::hard_link(&from, &to).is_err() {
+                fs::copy(&from, &to)?;
+                fs::File::open(&to)?.sync_all()?;
+            }
+        }
+        sync_dir(dir)?;
+        Ok(last_flush(&segments))
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
@@ -195,22 +239,9 @@ impl Segments {
         Ok(())
     }
 
-    /// Returns a function that shows the key of every row that is stored now, and of some that were
-    /// removed. Another thread can call it.
-    pub(super) fn keys(&self) -> impl FnOnce(KeyVisitor<'_>) -> Result<(), StoreError> + use<> {
-        let segments = self.shared.segments().to_vec();
-        move |visit| {
-            for segment in segments {
-                let mut cursor = Cursor::seek(&segment, &[], Direction::Up)?;
-                while let Some((key, value)) = cursor.change() {
-                    if value.is_some() && visit(key) == ScanControl::Stop {
-                        return Ok(());
-                    }
-                    cursor.advance()?;
-                }
-            }
-            Ok(())
-        }
+    /// The segments as they are now, for another thread to read.
+    pub(super) fn list(&self) -> SegmentList {
+        SegmentList { shared: Arc::clone(&self.shared), segments: self.shared.segments() }
     }
 
     pub(super) fn stats(&self) -> SegmentStats {

@@ -9,7 +9,11 @@ use crate::{file::sync_dir, store::StoreError};
 ///
 /// It deletes all other files: those that were not finished, the segment of a flush that was not
 /// committed, and the input of a merge whose output is there.
-pub(super) fn recover(dir: &Path, last_flush: u64) -> Result<Vec<Segment>, StoreError> {
+pub(super) fn recover(
+    dir: &Path,
+    store_id: u64,
+    last_flush: u64,
+) -> Result<Vec<Segment>, StoreError> {
     let mut names: Vec<Flushes> = Vec::new();
     let mut leftovers = Vec::new();
     for entry in fs::read_dir(dir)? {
@@ -28,7 +32,7 @@ pub(super) fn recover(dir: &Path, last_flush: u64) -> Result<Vec<Segment>, Store
             leftovers.push(file::path(dir, &flushes));
         } else if *flushes.start() == covered + 1 {
             covered = *flushes.end();
-            segments.push(Segment::open(dir, flushes)?);
+            segments.push(Segment::open(dir, store_id, flushes)?);
         }
     }
     if covered != last_flush {

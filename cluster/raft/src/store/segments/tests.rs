@@ -22,7 +22,7 @@ struct Compared {
 
 impl Compared {
     fn new(dir: &Path) -> Self {
-        Self { segments: Segments::open(dir, 0).unwrap(), model: BTreeMap::new(), last_flush: 0 }
+        Self { segments: Segments::open(dir, 7, 0).unwrap(), model: BTreeMap::new(), last_flush: 0 }
     }
 
     /// Each change gives the length of the new value.
@@ -35,6 +35,7 @@ impl Compared {
         self.segments.append(borrowed).unwrap();
         self.last_flush = self.segments.seal().unwrap();
         self.segments.commit();
+        self.segments.merge_if_due(u64::MAX);
 
         for (key, value) in changes {
             match value {
@@ -46,7 +47,7 @@ impl Compared {
 
     fn reopen(self, dir: &Path) -> Self {
         drop(self.segments);
-        Self { segments: Segments::open(dir, self.last_flush).unwrap(), ..self }
+        Self { segments: Segments::open(dir, 7, self.last_flush).unwrap(), ..self }
     }
 
     fn check(&self, from: u16, to: u16) {
@@ -200,7 +201,10 @@ fn a_missing_segment_is_noticed_wherever_it_is() {
         drop(compared);
 
         fs::remove_file(dir.path().join(missing)).unwrap();
-        assert!(matches!(Segments::open(dir.path(), 3), Err(StoreError::Segment(_))), "{missing}");
+        assert!(
+            matches!(Segments::open(dir.path(), 7, 3), Err(StoreError::Segment(_))),
+            "{missing}"
+        );
     }
 }
 
@@ -213,7 +217,7 @@ fn a_segment_with_any_byte_changed_or_cut_is_refused() {
 
     let read_back = |bytes: &[u8]| {
         fs::write(&file, bytes).unwrap();
-        Segments::open(dir.path(), 1)?.get(&key(1))
+        Segments::open(dir.path(), 7, 1)?.get(&key(1))
     };
     assert_eq!(read_back(&bytes).unwrap(), Some(vec![0; 5]));
     for at in 0..bytes.len() {
@@ -243,7 +247,7 @@ fn damage_that_a_merge_meets_is_reported_and_its_input_is_kept() {
 #[test]
 fn keys_out_of_order_are_refused() {
     let dir = tempfile::tempdir().unwrap();
-    let segments = Segments::open(dir.path(), 0).unwrap();
+    let segments = Segments::open(dir.path(), 7, 0).unwrap();
     let changes = [(&b"b"[..], Some(&b"1"[..])), (b"a", Some(b"2"))];
     assert!(segments.append(changes.into_iter()).is_err());
 }

@@ -2,7 +2,7 @@
 
 use std::{
     io::{self, BufWriter, Write},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::Arc,
 };
 
@@ -10,6 +10,7 @@ use serde::Serialize;
 use tempfile::NamedTempFile;
 
 use super::{
+    Shared,
     block::BlockBuilder,
     file::{self, Extent, Flushes, Partition, Segment, Summary},
     filter::{self, StableHash},
@@ -30,6 +31,7 @@ const BUFFER_BYTES: usize = 256 << 10;
 /// A segment that is being written. Its file is deleted unless it is finished.
 pub(super) struct SegmentWriter {
     dir: PathBuf,
+    store_id: u64,
     flushes: Flushes,
     /// All segments before this one. A removal is left out if none of them has its key.
     older: Vec<Arc<Segment>>,
@@ -47,12 +49,14 @@ pub(super) struct SegmentWriter {
 
 impl SegmentWriter {
     pub(super) fn create(
-        dir: &Path,
+        Shared { dir, store_id, .. }: &Shared,
         flushes: Flushes,
         older: Vec<Arc<Segment>>,
     ) -> io::Result<Self> {
-        Ok(Self {
-            dir: dir.to_owned(),
+        let stamp = file::stamp(*store_id, &flushes);
+        let mut writer = Self {
+            dir: dir.clone(),
+            store_id: *store_id,
             flushes,
             older,
             file: BufWriter::with_capacity(BUFFER_BYTES, NamedTempFile::new_in(dir)?),
@@ -64,7 +68,9 @@ impl SegmentWriter {
             blocks: 0,
             hashes: Vec::new(),
             summary: Summary::default(),
-        })
+        };
+        writer.write(stamp.as_flattened())?;
+        Ok(writer)
     }
 
     /// Adds a change whose key is above the last one.
@@ -108,7 +114,7 @@ impl SegmentWriter {
         file.as_file().sync_all()?;
         file.persist(file::path(&self.dir, &self.flushes)).map_err(|failed| failed.error)?;
         sync_dir(&self.dir)?;
-        Segment::open(&self.dir, self.flushes)
+        Segment::open(&self.dir, self.store_id, self.flushes)
     }
 
     fn hides_a_row(&self, key: &[u8], hash: StableHash) -> Result<bool, StoreError> {

@@ -1,0 +1,199 @@
+//! Checkups: what nodes ask each other about their logs, rows and disks, and what follows from it.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use futures_util::future::join_all;
+use mesh::{LinkConflict, Mesh, Service};
+use openraft::async_runtime::watch::WatchReceiver;
+use proto::{id::NodeId, level::Level};
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+
+use super::{
+    condition::NodeCondition,
+    fault::DataFault,
+    recovery::{Floor, Marker, Recovery},
+    sums::{self, SumAt},
+};
+use crate::{
+    clock,
+    level::LocalLevel,
+    log::{EntryId, Vote},
+    member::node_id,
+    raft::Raft,
+    single_node,
+};
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// While entries are applied, the voters are asked this often..
+const COMPARE_EVERY: Duration = Duration::from_secs(10);
+/// ..and whenever the log has grown by so much, since their disks fill with it.
+const ASK_AFTER_BYTES: u64 = 8 << 20;
+
+/// A node's answer. It crosses the mesh between different programs, so new fields come last.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Checkup {
+    pub(crate) vote: Option<Vote>,
+    pub(crate) last: Option<EntryId>,
+    /// The voters, or the old and the new ones during a change.
+    pub(crate) voters: Vec<Vec<NodeId>>,
+    pub(crate) is_recovering: bool,
+    pub(crate) is_short_of_space: bool,
+    pub(crate) sums: Vec<SumAt>,
+}
+
+/// Asks and answers for one node.
+pub(crate) struct Checkups {
+    pub(crate) raft: Raft,
+    pub(crate) mesh: Mesh,
+    pub(crate) level: Arc<LocalLevel>,
+    pub(crate) condition: Arc<NodeCondition>,
+}
+
+impl Checkups {
+    pub(crate) fn own(&self) -> Checkup {
+        let voters = {
+            let metrics = self.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            let sets = metrics.membership_config.membership().get_joint_config().iter();
+            sets.map(|voters| voters.iter().copied().map(node_id).collect()).collect()
+        };
+        let (vote, (_, last)) = (self.condition.log.vote(), self.condition.log.bounds());
+
+        let state = self.condition.state.lock();
+        Checkup {
+            vote,
+            last,
+            voters,
+            is_recovering: state.recovery != Recovery::Done,
+            is_short_of_space: state.room.is_some_and(|room| room.is_short()),
+            sums: state.sums.to_vec(),
+        }
+    }
+
+    /// Asks while there is a reason to. An idle cluster has none.
+    pub(crate) async fn run(self: Arc<Self>) {
+        let mut asked = (clock::instant(), None, 0);
+        loop {
+            single_node::park(&self.raft).await;
+            sleep(LOOK_EVERY).await;
+            self.recover().await;
+
+            let (applied, differs, is_short) = {
+                let state = self.condition.state.lock();
+                let is_short = state.room.is_some_and(|room| room.is_short());
+                (state.sums.applied(), state.rows_differ.is_some(), is_short)
+            };
+            let (now, bytes) = (clock::instant(), self.condition.log.stats().bytes);
+            let (asked_at, applied_then, bytes_then) = asked;
+
+            let is_due = now >= asked_at + COMPARE_EVERY && (differs || applied != applied_then);
+            let is_filling = is_short
+                || self.condition.is_out_of_space()
+                || bytes >= bytes_then + ASK_AFTER_BYTES;
+            if is_due || is_filling {
+                asked = (now, applied, bytes);
+                self.ask_voters().await;
+            }
+        }
+    }
+
+    /// Compares rows and free space with the other voters.
+    pub(crate) async fn ask_voters(&self) {
+        let own = self.own();
+        let Some(voters) = own.voters.last() else { return };
+        let answers = self.ask(|node| voters.contains(&node)).await;
+
+        // A minority of full disks must not stop the cluster, unless the rest is no majority.
+        let me = self.mesh.node();
+        let linked = self.mesh.peers().borrow().clone();
+        let is_short = |node: &&NodeId| {
+            let answer = if **node == me { Some(&own) } else { answers.get(*node) };
+            answer.is_some_and(|answer| answer.is_short_of_space)
+        };
+        let is_there = |node: &&NodeId| **node == me || linked.contains_key(*node);
+        let with_room = voters.iter().filter(is_there).filter(|node| !is_short(node)).count();
+        let is_any_short = voters.iter().any(|node| is_short(&node));
+        self.condition.set_out_of_space(is_any_short && with_room * 2 <= voters.len());
+
+        let others = answers.iter().map(|(node, answer)| (*node, answer.sums.as_slice())).collect();
+        self.on_comparison(sums::compare(&own.sums, &others, voters.len()));
+    }
+
+    fn on_comparison(&self, verdict: Option<DataFault>) {
+        let before =
+            std::mem::replace(&mut self.condition.state.lock().rows_differ, verdict.clone());
+        let Some(fault) = verdict.filter(|fault| before.as_ref() != Some(fault)) else { return };
+        tracing::error!(kind = fault.kind(), "{fault}");
+
+        let is_outvoted = matches!(fault, DataFault::RowsDiffer { is_outvoted: true, .. });
+        // Below this level, the others may be programs that answer no recovering node.
+        if !is_outvoted || self.condition.was_discarded || self.level.get() < Level::RELEASE_0_4 {
+            return;
+        }
+        match Marker::Discard.write(&self.condition.dir) {
+            Ok(()) => {
+                tracing::error!(
+                    "stopping the node; at its next start it takes the rows of the others"
+                );
+                self.level.failed.send_replace(true);
+            }
+            Err(error) => tracing::error!(%error, "the wrong rows could not be marked"),
+        }
+    }
+
+    /// Takes the next step of a recovery, if one is under way.
+    async fn recover(&self) {
+        let next = match self.condition.recovery() {
+            Recovery::Done if self.is_refused_as_clone() => Recovery::AsksWitnesses,
+            Recovery::Done => return,
+            Recovery::AsksWitnesses => {
+                let answers = self.ask(|_| true).await;
+                let Some(floor) = Floor::of(self.mesh.node(), &answers) else { return };
+                Recovery::CatchesUp(floor)
+            }
+            Recovery::CatchesUp(floor) => {
+                let applied = self.condition.state.lock().sums.applied();
+                if !floor.is_reached_by(self.condition.log.vote(), applied) {
+                    return;
+                }
+                let dir = self.condition.dir.clone();
+                let removed = tokio::task::spawn_blocking(move || Marker::Absent.write(&dir)).await;
+                if !matches!(removed, Ok(Ok(()))) {
+                    return;
+                }
+                tracing::info!("the node has caught up, and votes again");
+                Recovery::Done
+            }
+        };
+        self.raft.runtime_config().elect(next == Recovery::Done);
+        self.condition.state.lock().recovery = next;
+    }
+
+    /// A clone lacks what its original acknowledges meanwhile, which matters once that is gone. An
+    /// original that a clone has displaced at one peer still has a leader, and must go on.
+    fn is_refused_as_clone(&self) -> bool {
+        let is_refusal =
+            |conflict: &LinkConflict| matches!(conflict, LinkConflict::RefusedAsDuplicate { .. });
+        self.condition.transport.conflicts().iter().any(is_refusal)
+            && self.raft.metrics().borrow_watched().cluster_committed.is_none()
+    }
+
+    /// The answers of some linked nodes. Programs up to 0.3.0 give none.
+    async fn ask(&self, is_wanted: impl Fn(NodeId) -> bool) -> BTreeMap<NodeId, Checkup> {
+        let linked = self.mesh.peers().borrow().clone();
+        let nodes = linked.into_keys().filter(|node| *node != self.mesh.node() && is_wanted(*node));
+        let nodes: Vec<NodeId> = nodes.collect();
+
+        let rpc = self.mesh.rpc();
+        let answers =
+            nodes.iter().map(|node| rpc.call(*node, Service::Checkup, &(), ANSWER_WITHIN));
+        let answers = join_all(answers).await;
+        nodes
+            .into_iter()
+            .zip(answers)
+            .filter_map(|(node, answer)| Some((node, answer.ok()?)))
+            .collect()
+    }
+}

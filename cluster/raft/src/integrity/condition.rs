@@ -1,0 +1,226 @@
+//! What is wrong with this node now, and what raft may therefore let it do.
+
+use std::{
+    collections::VecDeque,
+    io,
+    path::PathBuf,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use mesh::Transport;
+use parking_lot::Mutex;
+use proto::cluster::ClusterId;
+use tokio::{sync::Notify, time::Instant};
+
+use super::{
+    cluster_id,
+    disk::DiskRoom,
+    fault::DataFault,
+    recovery::Recovery,
+    sums::{RecentSums, SumAt},
+};
+use crate::{
+    clock,
+    log::{EntryId, Log, Vote},
+};
+
+/// What is over stays in the status for this long, so that an operator sees it in the morning.
+const REMEMBERED_FOR: Duration = Duration::from_hours(24);
+const REMEMBERED_MAX: usize = 16;
+/// A sync takes milliseconds, and on an overloaded disk a second or two.
+const HUNG_AFTER: Duration = Duration::from_secs(5);
+/// While somebody asks whether the node is ready, an idle log tries its disk this often.
+const PROBE_EVERY: Duration = Duration::from_secs(5);
+
+/// The findings of all checks of one node.
+pub(crate) struct NodeCondition {
+    pub(crate) dir: PathBuf,
+    pub(crate) log: Log,
+    pub(crate) transport: Arc<dyn Transport>,
+    /// This process began by discarding its rows. If the new ones differ too, that is no cure.
+    pub(crate) was_discarded: bool,
+    /// Wakes the upkeep when a damaged snapshot or entry was met, or the disk has filled.
+    pub(crate) upkeep_wanted: Notify,
+    /// Outside the lock, because every new message asks.
+    is_out_of_space: AtomicBool,
+    pub(super) state: Mutex<Findings>,
+}
+
+pub(super) struct Findings {
+    past: VecDeque<(Instant, DataFault)>,
+    /// What the last upkeep could not mend.
+    pub(super) unmended: Vec<DataFault>,
+    pub(super) recovery: Recovery,
+    lost_by_cluster: Option<DataFault>,
+    pub(super) rows_differ: Option<DataFault>,
+    pub(super) sums: RecentSums,
+    pub(super) room: Option<DiskRoom>,
+    probed_at: Option<Instant>,
+}
+
+impl NodeCondition {
+    pub(crate) fn new(
+        dir: PathBuf,
+        log: Log,
+        transport: Arc<dyn Transport>,
+        recovery: Recovery,
+    ) -> Self {
+        let findings = Findings {
+            past: VecDeque::new(),
+            unmended: Vec::new(),
+            recovery,
+            lost_by_cluster: None,
+            rows_differ: None,
+            sums: RecentSums::default(),
+            room: None,
+            probed_at: None,
+        };
+        Self {
+            dir,
+            log,
+            transport,
+            was_discarded: false,
+            upkeep_wanted: Notify::new(),
+            is_out_of_space: AtomicBool::new(false),
+            state: Mutex::new(findings),
+        }
+    }
+
+    /// Has the folder, the log and the links say whose they are. It may block.
+    pub(crate) fn claim(&self, cluster: ClusterId) -> io::Result<()> {
+        self.log.claim(cluster)?;
+        self.transport.require_cluster(cluster);
+        cluster_id::write_file(&self.dir, cluster).map(drop)
+    }
+
+    pub(crate) fn on_applied(&self, sum: SumAt) {
+        self.state.lock().sums.push(sum);
+    }
+
+    /// Logs something that is over, and keeps it in the status for a day.
+    pub(crate) fn remember(&self, fault: DataFault) {
+        let mut state = self.state.lock();
+        let known = state.past.len();
+        state.past.retain(|(_, earlier)| *earlier != fault);
+        if state.past.len() == known {
+            tracing::warn!(kind = fault.kind(), "{fault}");
+        }
+
+        if state.past.len() == REMEMBERED_MAX {
+            state.past.pop_front();
+        }
+        state.past.push_back((clock::instant(), fault));
+    }
+
+    pub(crate) fn recovery(&self) -> Recovery {
+        self.state.lock().recovery
+    }
+
+    /// Whether raft may see a leader's request, which names these entries.
+    ///
+    /// A leader has every committed entry, and terms only rise along a log. So an entry of a later
+    /// term at or before a committed one shows that the majority has lost writes. Raft would erase
+    /// the last copy of them.
+    pub(crate) fn admits_leader(
+        &self,
+        vote: Vote,
+        mut entries: impl Iterator<Item = EntryId>,
+    ) -> bool {
+        let (own_vote, committed) = (self.log.vote(), self.log.committed());
+        let mut state = self.state.lock();
+        if state.lost_by_cluster.is_some() || !state.recovery.admits_leader(vote) {
+            return false;
+        }
+
+        // Raft refuses a deposed leader by itself, and that may have any entries.
+        let committed = committed.max(state.sums.applied()).filter(|_| Some(vote) >= own_vote);
+        let Some(committed) = committed else { return true };
+        if !entries.any(|id| id.index <= committed.index && id > committed) {
+            return true;
+        }
+
+        let fault = DataFault::LostByCluster { committed: committed.index };
+        tracing::error!(kind = fault.kind(), "{fault}");
+        state.lost_by_cluster = Some(fault);
+        false
+    }
+
+    pub(crate) fn is_out_of_space(&self) -> bool {
+        self.is_out_of_space.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_out_of_space(&self, is_out: bool) {
+        match (self.is_out_of_space.swap(is_out, Ordering::Relaxed), is_out) {
+            (false, true) => tracing::error!("the disks are full; new messages are refused"),
+            (true, false) => tracing::info!("the disks have room; new messages are taken again"),
+            _ => {}
+        }
+    }
+
+    pub(super) fn hung_disk(&self) -> Option<DataFault> {
+        let stalled_for = self.log.stalled_for();
+        (stalled_for >= HUNG_AFTER)
+            .then_some(DataFault::DiskHangs { seconds: stalled_for.as_secs() })
+    }
+
+    /// Why this node must neither serve nor lead.
+    pub(crate) fn reason_to_stand_aside(&self) -> Option<DataFault> {
+        let hung = self.hung_disk();
+        let state = self.state.lock();
+        let is_outvoted =
+            |fault: &DataFault| matches!(fault, DataFault::RowsDiffer { is_outvoted: true, .. });
+        hung.or_else(|| state.lost_by_cluster.clone())
+            .or_else(|| state.recovering())
+            .or_else(|| state.rows_differ.clone().filter(is_outvoted))
+    }
+
+    /// Has an idle log try its disk, unless it did lately.
+    pub(crate) fn probe_disk(&self) {
+        let now = clock::instant();
+        let mut state = self.state.lock();
+        if state.probed_at.is_none_or(|at| now >= at + PROBE_EVERY) {
+            state.probed_at = Some(now);
+            self.log.probe();
+        }
+    }
+
+    pub(crate) fn faults(&self) -> Vec<DataFault> {
+        let (hung, conflicts) = (self.hung_disk(), self.transport.conflicts());
+        let now = clock::instant();
+        let state = self.state.lock();
+
+        let full = state.room.filter(|room| room.is_short()).map(|room| DataFault::DiskFull {
+            free_bytes: room.free_bytes,
+            needed_bytes: room.needed_bytes,
+            is_refusing: self.is_out_of_space(),
+        });
+        let present = [
+            hung,
+            state.lost_by_cluster.clone(),
+            state.rows_differ.clone(),
+            full,
+            state.recovering(),
+        ];
+        let past = state.past.iter().filter(|(at, _)| now < *at + REMEMBERED_FOR);
+
+        (present.into_iter().flatten())
+            .chain(state.unmended.iter().cloned())
+            .chain(conflicts.into_iter().map(DataFault::Link))
+            .chain(past.map(|(_, fault)| fault.clone()))
+            .collect()
+    }
+}
+
+impl Findings {
+    const fn recovering(&self) -> Option<DataFault> {
+        match self.recovery {
+            Recovery::Done => None,
+            Recovery::AsksWitnesses => Some(DataFault::Recovering { is_catching_up: false }),
+            Recovery::CatchesUp(_) => Some(DataFault::Recovering { is_catching_up: true }),
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! What can be wrong with a node's data or disk, in words for its operator.
+
+use std::fmt;
+
+use mesh::LinkConflict;
+use proto::id::NodeId;
+
+/// Something that a node has found. It reads as whole sentences that end with what to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DataFault {
+    /// Damage was found and mended within the last day.
+    Mended {
+        /// The file, and what was wrong with it.
+        what: String,
+    },
+    /// Damage was found, and is still there.
+    Damaged {
+        /// The file, and what is wrong with it.
+        what: String,
+        /// Why it stays, and what to do.
+        remedy: String,
+    },
+    /// This node may have lost what it had acknowledged, and does not vote until it has that again.
+    Recovering {
+        /// Enough voters have said how far it must catch up.
+        is_catching_up: bool,
+    },
+    /// Within the last day, a member came back with less than it had acknowledged to this leader.
+    WentBackwards {
+        /// The member.
+        node: NodeId,
+        /// The last entry that it had acknowledged.
+        acknowledged: u64,
+    },
+    /// The leader has other entries in the place of some that were committed here.
+    LostByCluster {
+        /// The last entry that this node knows to be committed.
+        committed: u64,
+    },
+    /// Other voters have other rows after the same entry.
+    RowsDiffer {
+        /// Those voters.
+        nodes: Vec<NodeId>,
+        /// A majority of the voters agrees on other rows than this node's.
+        is_outvoted: bool,
+    },
+    /// A write to the log does not end.
+    DiskHangs {
+        /// How long it has taken so far.
+        seconds: u64,
+    },
+    /// The disk has no room for another copy of the rows, which a snapshot or a merge needs.
+    DiskFull {
+        /// What is free.
+        free_bytes: u64,
+        /// What must be.
+        needed_bytes: u64,
+        /// So many voters are full that new messages are refused.
+        is_refusing: bool,
+    },
+    /// A clone or a stranger is on the links.
+    Link(LinkConflict),
+}
+
+impl DataFault {
+    /// A stable name, for metrics and pages.
+    #[must_use]
+    pub const fn kind(&self) -> &'static str {
+        match self {
+            Self::Mended { .. } => "mended",
+            Self::Damaged { .. } => "damaged",
+            Self::Recovering { .. } => "recovering",
+            Self::WentBackwards { .. } => "went_backwards",
+            Self::LostByCluster { .. } => "lost_by_cluster",
+            Self::RowsDiffer { .. } => "rows_differ",
+            Self::DiskHangs { .. } => "disk_hangs",
+            Self::DiskFull { .. } => "disk_full",
+            Self::Link(LinkConflict::Duplicate { .. }) => "duplicate",
+            Self::Link(LinkConflict::RefusedAsDuplicate { .. }) => "clone",
+            Self::Link(LinkConflict::OtherCluster { .. }) => "other_cluster",
+            Self::Link(LinkConflict::UnknownCaller { .. }) => "unknown_caller",
+        }
+    }
+
+    /// Whether data is at risk or users are refused until somebody acts.
+    #[must_use]
+    pub const fn is_critical(&self) -> bool {
+        matches!(
+            self,
+            Self::Damaged { .. }
+                | Self::LostByCluster { .. }
+                | Self::RowsDiffer { .. }
+                | Self::DiskHangs { .. }
+                | Self::DiskFull { .. }
+        )
+    }
+}
+
+impl fmt::Display for DataFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Mended { what } => {
+                write!(f, "Damage was mended: {what}. If it happens again, replace the disk.")
+            }
+            Self::Damaged { what, remedy } => write!(f, "Damage was found: {what}. {remedy}"),
+            Self::Recovering { is_catching_up: false } => f.write_str(
+                "This node's log may be incomplete, so it waits for the other voters to say what it must have. Start those that are down.",
+            ),
+            Self::Recovering { is_catching_up: true } => f.write_str(
+                "This node's log may be incomplete, so it catches up before it votes again. Stop no other node meanwhile.",
+            ),
+            Self::WentBackwards { node, acknowledged } => write!(
+                f,
+                "Node {} had acknowledged log entry {acknowledged} and came back with less, so it is sent the rest again. Never start a member from an old copy of its data folder: a majority of such nodes loses writes.",
+                node.0
+            ),
+            Self::LostByCluster { committed } => write!(
+                f,
+                "The cluster has lost acknowledged writes that this node still has, up to log entry {committed}: a majority was started from old data. Save them with `stoa backup --without-leader` at this node. Then restore that backup, or remove the node."
+            ),
+            Self::RowsDiffer { nodes, is_outvoted } => {
+                let nodes: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
+                let remedy = if *is_outvoted {
+                    "Most voters agree, so remove this node and add it again with an empty data folder."
+                } else {
+                    "A node that most voters contradict mends itself. If this stays, back up each node, and replace the one that is wrong."
+                };
+                write!(f, "The rows here differ from those of node {}. {remedy}", nodes.join(", "))
+            }
+            Self::DiskHangs { seconds } => write!(
+                f,
+                "A write to the disk has not ended for {seconds} s. Check the disk or its network, or stop the node."
+            ),
+            Self::DiskFull { free_bytes, needed_bytes, is_refusing } => write!(
+                f,
+                "The disk has {} MiB free and needs {} MiB{}. Enlarge it, or delete data and run `stoa cluster compact`.",
+                free_bytes >> 20,
+                needed_bytes.div_ceil(1 << 20),
+                if *is_refusing { ", so new messages are refused" } else { "" }
+            ),
+            Self::Link(conflict) => conflict.fmt(f),
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! The tasks of a node's log. A node without one of them would run, and never work again.
+
+use std::panic::AssertUnwindSafe;
+
+use futures_util::FutureExt;
+use tokio::{sync::watch, task::JoinSet};
+
+/// Tasks whose panic fails the node.
+pub(crate) struct VitalTasks {
+    running: JoinSet<()>,
+    failed: watch::Sender<bool>,
+}
+
+impl VitalTasks {
+    pub(crate) fn new(failed: watch::Sender<bool>) -> Self {
+        Self { running: JoinSet::new(), failed }
+    }
+
+    pub(crate) fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        let failed = self.failed.clone();
+        self.running.spawn(async move {
+            if AssertUnwindSafe(task).catch_unwind().await.is_err() {
+                tracing::error!("a task of the log has panicked; the node must stop");
+                failed.send_replace(true);
+            }
+        });
+    }
+
+    pub(crate) async fn shutdown(&mut self) {
+        self.running.shutdown().await;
+    }
+}

@@ -1,0 +1,84 @@
+//! Tests of links with clones and with nodes of other clusters.
+
+use std::{
+    collections::BTreeMap,
+    net::{SocketAddr, UdpSocket},
+    time::Duration,
+};
+
+use mesh::{
+    LinkConflict, QuicTransport, Transport,
+    pki::{Authority, Identity},
+};
+use proto::{cluster::ClusterId, id::NodeId, level::Level};
+use tokio::time::{interval, timeout};
+
+fn listen(authority: &Authority, id: u16) -> QuicTransport {
+    let (certificate, key) = authority.issue(NodeId(id)).unwrap();
+    let identity = Identity::from_pem(&authority.certificate, &certificate, &key).unwrap();
+    let address = ([127, 0, 0, 1], 0).into();
+    QuicTransport::listen(NodeId(id), address, &identity, Level::BASE..=Level::MAX).unwrap().0
+}
+
+fn table(first: SocketAddr, second: SocketAddr) -> BTreeMap<NodeId, String> {
+    BTreeMap::from([(NodeId(1), first.to_string()), (NodeId(2), second.to_string())])
+}
+
+async fn until(what: &str, is_so: impl Fn() -> bool) {
+    let mut ticks = interval(Duration::from_millis(20));
+    let waited = timeout(Duration::from_secs(30), async {
+        while !is_so() {
+            ticks.tick().await;
+        }
+    });
+    waited.await.expect(what);
+}
+
+#[tokio::test]
+async fn a_clone_is_refused_while_the_original_lives_and_both_ends_say_so() {
+    let authority = Authority::generate().unwrap();
+    let [first, original, clone] = [1, 2, 2].map(|id| listen(&authority, id));
+    let nodes = table(first.address().unwrap(), original.address().unwrap());
+    first.set_nodes(nodes.clone());
+    original.set_nodes(nodes.clone());
+    until("a link", || first.remote_address(NodeId(2)).is_some()).await;
+
+    clone.set_nodes(nodes);
+    let duplicate = LinkConflict::Duplicate { node: NodeId(2), address: clone.address().unwrap() };
+    until("the clone is named", || first.conflicts() == [duplicate]).await;
+    let refused = LinkConflict::RefusedAsDuplicate { by: NodeId(1) };
+    until("the clone knows", || clone.conflicts() == [refused]).await;
+    assert_eq!(first.remote_address(NodeId(2)), original.address());
+    assert_eq!(original.conflicts(), []);
+
+    original.close().await;
+    until("the clone takes over", || first.remote_address(NodeId(2)) == clone.address()).await;
+}
+
+#[tokio::test]
+async fn nodes_with_the_data_of_two_clusters_get_no_link() {
+    let authority = Authority::generate().unwrap();
+    let [first, second] = [1, 2].map(|id| listen(&authority, id));
+    let nodes = table(first.address().unwrap(), second.address().unwrap());
+    for (node, cluster) in [(&first, 1), (&second, 2)] {
+        node.require_cluster(ClusterId([cluster; 16]));
+        node.set_nodes(nodes.clone());
+    }
+
+    let other = LinkConflict::OtherCluster { node: NodeId(2), address: second.address().unwrap() };
+    until("the other cluster is named", || first.conflicts() == [other]).await;
+    assert!(first.peers().borrow().is_empty() && second.peers().borrow().is_empty());
+}
+
+#[tokio::test]
+async fn a_node_without_links_notices_a_member_that_calls_it() {
+    let free = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let (alone, _incoming) = QuicTransport::unbound(NodeId(1), Level::BASE..=Level::MAX);
+    alone.watch_for_callers(free);
+    let caller = listen(&Authority::generate().unwrap(), 2);
+    let address = caller.address().unwrap();
+    caller.set_nodes(table(free, address));
+
+    let called = LinkConflict::UnknownCaller { address };
+    until("the caller is named", || alone.conflicts() == [called]).await;
+}
