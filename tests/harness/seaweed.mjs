@@ -82,7 +82,7 @@ export class Seaweed {
     const response = await fetch(`${this.url}/${BUCKET}?list-type=2&prefix=${encodeURIComponent(prefix)}`);
     assert.equal(response.status, 200);
     const keys = [...(await response.text()).matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key]) => key);
-    return keys.filter((key) => !key.endsWith("/"));
+    return keys.filter((key) => !key.endsWith("/") && !key.endsWith(".stoa-cluster"));
   }
 
   async close() {

@@ -4,13 +4,14 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 use parking_lot::Mutex;
 use state_machine::files::{Address, FileId, Variant};
-use storage_io::disk;
-use storage_store::ObjectId;
-use tokio::fs::{self, File};
+use storage_io::{checked::BlockSums, disk};
+use storage_store::{CachedCopy, ObjectId};
+use tokio::fs;
 
 /// Files that are being fetched at once; others are passed through uncached.
 const FILLS_MAX: usize = 8;
@@ -38,9 +39,18 @@ impl Cache {
         self.index.lock().bytes
     }
 
-    pub(crate) async fn open(&self, address: Address) -> Option<File> {
-        let is_cached = self.index.lock().touch(address);
-        if is_cached { File::open(self.path(address)).await.ok() } else { None }
+    /// A file that has failed a read is forgotten, so that the next fill replaces it.
+    pub(crate) fn get(&self, address: Address) -> Option<Arc<CachedCopy>> {
+        let mut index = self.index.lock();
+        if !index.touch(address) {
+            return None;
+        }
+
+        let copy = index.entries.get(&address)?.copy.clone().filter(|copy| !copy.has_failed());
+        if copy.is_none() {
+            index.remove(address);
+        }
+        copy
     }
 
     /// Makes room for a file and lets `download` provide it, unless it is too large, is there
@@ -49,7 +59,7 @@ impl Cache {
         &self,
         address: Address,
         bytes: u64,
-        download: impl Future<Output = io::Result<PathBuf>>,
+        download: impl Future<Output = io::Result<(PathBuf, BlockSums)>>,
     ) -> io::Result<()> {
         let Some(evicted) = self.index.lock().begin(address, bytes) else { return Ok(()) };
         let filled = async {
@@ -57,7 +67,13 @@ impl Cache {
                 disk::remove(&self.path(old)).await?;
             }
             disk::create_folder(&self.folder).await?;
-            fs::rename(download.await?, self.path(address)).await
+            let (downloaded, sums) = download.await?;
+            fs::rename(downloaded, self.path(address)).await?;
+
+            if let Some(entry) = self.index.lock().entries.get_mut(&address) {
+                entry.copy = Some(Arc::new(CachedCopy::new(self.path(address), sums)));
+            }
+            io::Result::Ok(())
         };
         let filled = filled.await;
         self.index.lock().end(address, filled.is_ok());
@@ -92,6 +108,8 @@ struct Index {
 struct Entry {
     bytes: u64,
     used: u64,
+    /// `None` while it is on its way.
+    copy: Option<Arc<CachedCopy>>,
 }
 
 impl Index {
@@ -115,7 +133,7 @@ impl Index {
         let evicted = self.oldest_with((self.bytes + bytes).saturating_sub(self.bytes_max))?;
         evicted.iter().for_each(|old| self.remove(*old));
         self.bytes += bytes;
-        self.entries.insert(address, Entry { bytes, used: 0 });
+        self.entries.insert(address, Entry { bytes, used: 0, copy: None });
         self.filling.insert(address);
         self.touch(address);
         Some(evicted)

@@ -1,22 +1,23 @@
 //! A file's bytes from this node's copy, from its cache, or from the store.
 
-use std::{io, ops::Range, path::PathBuf, sync::Arc};
+use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
-use futures_util::StreamExt as _;
 use proto::{error::NodeError, id::NodeId};
 use state_machine::{
     blobs::Place,
     files::{Address, FileId, Part},
 };
-use storage_io::disk;
+use storage_io::checked::BlockSums;
 use storage_peers::Pieces;
-use storage_store::{Object, ObjectId};
-use tokio::fs::File;
+use storage_store::{CachedCopy, Object, ObjectId};
+use tokio::time::timeout;
 
 use crate::service::Service;
 
 /// A request waits until a file of up to this size is in the cache.
 const AWAITED_BYTES_MAX: u64 = 1 << 20;
+/// It waits no longer than this, because the disk may hang.
+const AWAITED_FOR_MAX: Duration = Duration::from_secs(3);
 
 /// A part of a file, and where it is.
 #[derive(Clone, Debug)]
@@ -51,32 +52,32 @@ impl Service {
         source: &Source,
         range: Range<u64>,
     ) -> Result<Pieces, NodeError> {
-        let mut local = self.open(source).await;
-        if local.is_none() {
-            let filled = tokio::spawn(Arc::clone(self).fill_cache(source.clone()));
-            // Nobody waits for a large file: its range is passed through meanwhile.
-            if source.part.bytes <= AWAITED_BYTES_MAX {
-                if let Err(error) = filled.await.unwrap_or_else(|error| Err(error.into())) {
-                    return Err(self.volume.explain(&source.file.into(), &error).await);
-                }
-                local = self.open(source).await;
-            }
+        let name = ObjectId::from(source.file).part(source.part.variant);
+        let mut cached = None;
+        if self.volume.has_copy(&name).await == Some(false) {
+            cached = self.cached(source).await?;
         }
-
-        if let Some(file) = local
-            && let Ok(pieces) = disk::read(file, range.clone()).await
-        {
-            return Ok(pieces.boxed());
-        }
-        self.volume.read(&source.object(), &(&source.part).into(), range).await
+        self.volume.read_with_cache(&source.object(), &(&source.part).into(), range, cached).await
     }
 
-    async fn open(&self, source: &Source) -> Option<File> {
-        let name = ObjectId::from(source.file).part(source.part.variant);
-        match self.volume.open_copy(&name, source.part.bytes).await {
-            Some(file) => Some(file),
-            None => self.cache.open(source.address()).await,
+    /// The copy in the cache, which is filled if need be. Nobody waits for a large file or a slow
+    /// disk: the range is passed through meanwhile.
+    async fn cached(
+        self: &Arc<Self>,
+        source: &Source,
+    ) -> Result<Option<Arc<CachedCopy>>, NodeError> {
+        let cached = self.cache.get(source.address());
+        if cached.is_some() || self.volume.reason_to_stand_aside().is_some() {
+            return Ok(cached);
         }
+
+        let filled = tokio::spawn(Arc::clone(self).fill_cache(source.clone()));
+        if source.part.bytes <= AWAITED_BYTES_MAX
+            && let Ok(Ok(Err(error))) = timeout(AWAITED_FOR_MAX, filled).await
+        {
+            return Err(self.volume.explain(&source.file.into(), &error).await);
+        }
+        Ok(self.cache.get(source.address()))
     }
 
     /// A full disk is no error: the file is then passed through.
@@ -92,9 +93,9 @@ impl Service {
     }
 
     /// Fetches a part into a temporary file.
-    async fn download(&self, source: &Source) -> io::Result<PathBuf> {
+    async fn download(&self, source: &Source) -> io::Result<(PathBuf, BlockSums)> {
         let path = self.volume.temporary().await?;
-        self.volume.download(&source.object(), &(&source.part).into(), &path).await?;
-        Ok(path)
+        let sums = self.volume.download(&source.object(), &(&source.part).into(), &path).await?;
+        Ok((path, sums))
     }
 }

@@ -1,17 +1,21 @@
 //! Answers to the requests of other nodes.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use mesh::{Channel, LinkError};
 use serde::{Deserialize, Serialize};
 use storage_io::disk;
 use storage_peers::Exchange;
 use storage_store::{FilesRequest, ObjectId};
+use tokio::time::timeout;
 
 use crate::{
     failures::{Failure, count_refusal},
     service::Service,
 };
+
+/// A disk that does not tell its free space in this time hangs, and counts as full.
+const MEASURED_WITHIN: Duration = Duration::from_secs(1);
 
 /// A node's disk and failures: the answer to [`FilesRequest::Status`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -57,7 +61,8 @@ async fn answer(
 
 impl NodeStatus {
     pub(crate) async fn of(service: &Service) -> Self {
-        let free_bytes = disk::free_bytes(service.volume.root()).await.unwrap_or(0);
+        let measured = timeout(MEASURED_WITHIN, disk::free_bytes(service.volume.root())).await;
+        let free_bytes = measured.ok().and_then(Result::ok).unwrap_or(0);
         let mut failures = service.failures.latest();
         failures.extend(service.volume.failures().into_iter().filter_map(Failure::of_store));
 

@@ -82,7 +82,8 @@ async fn sweep(service: &Service) -> io::Result<()> {
         return Ok(());
     }
 
-    for id in uploads {
+    let may_delete = !uploads.is_empty() && service.volume.stamp_folder().await?;
+    for id in uploads.into_iter().filter(|_| may_delete) {
         let file = log.read(move |rows| files::get(rows, id)).await.map_err(io::Error::other)?;
         if file.and_then(|file| Some(file.upload()?.node)) != Some(service.node) {
             remove_upload(service, id).await;

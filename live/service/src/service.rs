@@ -369,7 +369,8 @@ impl RecordedFiles {
         let reserve = DiskReserve::new(move |bytes| volume.reserve(bytes));
         let opening = doing(format!("opening the recordings in {}", config.folder.display()));
 
-        let config = record::Config { reserve, catalog: Some(catalog.clone()), ..config };
+        let cluster = Some(store.own_cluster());
+        let config = record::Config { reserve, catalog: Some(catalog.clone()), cluster, ..config };
         let recordings = Recordings::open(registry.clone(), config, events).await;
         let recordings = recordings.map_err(opening)?;
         catalog.start(&recordings);

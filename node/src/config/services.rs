@@ -120,6 +120,8 @@ impl Config {
                 usual_folder,
                 live.reserve_bytes,
             ),
+            uploaded_recordings: self.recordings_bucket()?,
+            region: Some(self.cluster.region.clone()).filter(|region| !region.is_empty()),
         })
     }
 

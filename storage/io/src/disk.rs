@@ -47,7 +47,7 @@ pub async fn write_verified(
     sha256: &[u8; 32],
 ) -> io::Result<()> {
     if write_hashed(path, pieces).await? != *sha256 {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "the copy has another digest"));
+        return Err(wrong_digest());
     }
     Ok(())
 }
@@ -92,6 +92,27 @@ pub async fn digest(pieces: impl Stream<Item = io::Result<Bytes>>) -> io::Result
         digest.update(&piece);
     }
     digest.finish().as_ref().try_into().map_err(io::Error::other)
+}
+
+/// The pieces of a whole file of so many `bytes`. An error takes the place of the last one if they
+/// do not have the digest `sha256`, so that nobody receives all of a damaged file.
+pub fn verified(
+    pieces: impl Stream<Item = io::Result<Bytes>> + Send,
+    mut bytes: u64,
+    sha256: [u8; 32],
+) -> impl Stream<Item = io::Result<Bytes>> + Send {
+    let mut digest = Context::new(&SHA256);
+    pieces.and_then(move |piece| {
+        digest.update(&piece);
+        bytes = bytes.saturating_sub(piece.len() as u64);
+
+        let is_damaged = bytes == 0 && digest.clone().finish().as_ref() != sha256;
+        std::future::ready(if is_damaged { Err(wrong_digest()) } else { Ok(piece) })
+    })
+}
+
+fn wrong_digest() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "the copy has another digest")
 }
 
 /// Creates a folder and those above it, so that they outlast a power failure.

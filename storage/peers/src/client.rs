@@ -3,7 +3,7 @@
 use std::{io, pin::pin, time::Duration};
 
 use bytes::Bytes;
-use futures_util::{StreamExt as _, stream::FuturesUnordered};
+use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
 use mesh::{Channel, FrameReceiver, FrameSender, Mesh};
 use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
@@ -14,7 +14,10 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::wire::{CopyFailure, Pieces, Refusal, passing};
+use crate::{
+    stalls::{Patience, STALLED_AFTER, Stalls},
+    wire::{CopyFailure, Pieces, Refusal, passing},
+};
 
 /// Chunks that are passed to other nodes at once. A connection has 1 024 streams for all its users.
 const FORWARDS_MAX: usize = 192;
@@ -22,14 +25,12 @@ const FORWARDS_MAX: usize = 192;
 const READS_MAX: usize = 64;
 /// The time for a greeting.
 const GREETING_WITHIN: Duration = Duration::from_secs(5);
-/// A node's head start before the next one is called too.
+/// A node's head start before the next one is called too, beside the time for its distance.
 const HEAD_START: Duration = Duration::from_millis(200);
 /// The time for a piece or a short answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
-/// The time to copy or store a whole file, at least.
+/// The time to store a whole file.
 const STORED_WITHIN: Duration = Duration::from_mins(10);
-/// Large files get the time that they take at this speed.
-const COPIED_BYTES_PER_S_MIN: u64 = 1 << 20;
 
 /// The other nodes.
 pub struct Peers {
@@ -37,6 +38,7 @@ pub struct Peers {
     channel: Channel,
     forwards: Semaphore,
     reads: Semaphore,
+    stalls: Stalls,
 }
 
 /// A stream to a node that has greeted.
@@ -51,7 +53,7 @@ impl Peers {
     #[must_use]
     pub fn new(mesh: Mesh, channel: Channel) -> Self {
         let (forwards, reads) = (Semaphore::new(FORWARDS_MAX), Semaphore::new(READS_MAX));
-        Self { mesh, channel, forwards, reads }
+        Self { mesh, channel, forwards, reads, stalls: Stalls::default() }
     }
 
     /// Passes a request of tus to the node that has the upload. The body's frames follow it, and an
@@ -91,18 +93,14 @@ impl Peers {
         wanted: u64,
     ) -> io::Result<Bytes> {
         let _permit = self.turn().await?;
-        while let Ok(mut call) = self.call(&mut nodes, request).await {
-            if let Ok(Some(piece)) = timeout(ANSWER_WITHIN, receive_piece(&mut call)).await
-                && piece.len() as u64 == wanted
-            {
-                return Ok(piece);
-            }
-        }
-        Err(io::Error::other("no reachable node has a copy"))
+        let patience = Patience { silence_max: ANSWER_WITHIN, heard_at: &|_| None };
+        let read = self.first_success(&mut nodes, request, patience, |call| piece_of(call, wanted));
+        let (_, piece) =
+            read.await.map_err(|_| io::Error::other("no reachable node has a copy"))?;
+        Ok(piece)
     }
 
-    /// Has one of `nodes` take a copy of so many `bytes`, and says which. Those that were asked
-    /// leave the list.
+    /// Has one of `nodes` take a copy, and says which. Those that have answered leave the list.
     ///
     /// # Errors
     /// The last node's failure, or none answers.
@@ -110,22 +108,10 @@ impl Peers {
         &self,
         nodes: &mut Vec<NodeId>,
         request: &impl Serialize,
-        bytes: u64,
+        patience: Patience<'_>,
     ) -> io::Result<NodeId> {
-        let within = STORED_WITHIN.max(Duration::from_secs(bytes / COPIED_BYTES_PER_S_MIN));
-        let mut failure = io::Error::other("no other node answers");
-        while let Ok(mut call) = self.call(nodes, request).await {
-            match timeout(within, receive(&mut call.receiver)).await {
-                Ok(Ok(Ok(()))) => return Ok(call.node),
-                Ok(Ok(Err(CopyFailure { is_full, reason }))) => {
-                    let kind =
-                        if is_full { io::ErrorKind::StorageFull } else { io::ErrorKind::Other };
-                    failure = io::Error::new(kind, format!("node {}: {reason}", call.node.0));
-                }
-                Ok(Err(_)) | Err(_) => {}
-            }
-        }
-        Err(failure)
+        let (node, ()) = self.first_success(nodes, request, patience, outcome_of_copy).await?;
+        Ok(node)
     }
 
     /// A node's short answer.
@@ -142,6 +128,55 @@ impl Peers {
         timeout(ANSWER_WITHIN, receive(&mut call.receiver)).await?
     }
 
+    /// Asks `nodes` in turn until one succeeds. The next is also asked when one stalls, and that
+    /// one returns to the list if it is overtaken.
+    async fn first_success<T, F: Future<Output = io::Result<T>>>(
+        &self,
+        nodes: &mut Vec<NodeId>,
+        request: &impl Serialize,
+        patience: Patience<'_>,
+        answer_of: impl Fn(Call) -> F,
+    ) -> io::Result<(NodeId, T)> {
+        let mut asked = Vec::new();
+        let mut answers = FuturesUnordered::new();
+        let mut failure = io::Error::other("no other node answers");
+
+        loop {
+            if let Ok(call) = self.call(nodes, request).await {
+                let node = call.node;
+                asked.push(node);
+                answers.push(answer_of(call).map(move |answer| (node, answer)));
+            } else {
+                nodes.clear();
+            }
+
+            let silence = if nodes.is_empty() { patience.silence_max } else { STALLED_AFTER };
+            let answered = tokio::select! {
+                biased;
+                answered = answers.next() => answered,
+                () = patience.until_silent(&asked, silence) => {
+                    self.stalls.note(&asked);
+                    if nodes.is_empty() {
+                        let cause = "the nodes that were asked make no progress";
+                        return Err(io::Error::new(io::ErrorKind::TimedOut, cause));
+                    }
+                    continue;
+                }
+            };
+
+            let Some((node, answer)) = answered else { return Err(failure) };
+            asked.retain(|other| *other != node);
+            match answer {
+                Ok(value) => {
+                    self.stalls.forget(node);
+                    nodes.append(&mut asked);
+                    return Ok((node, value));
+                }
+                Err(error) => failure = error,
+            }
+        }
+    }
+
     async fn turn(&self) -> io::Result<SemaphorePermit<'_>> {
         timeout(ANSWER_WITHIN, self.reads.acquire()).await?.map_err(io::Error::other)
     }
@@ -149,9 +184,14 @@ impl Peers {
     /// Sends a request to the first of `nodes` that greets, and takes that node off the list.
     async fn call(&self, nodes: &mut Vec<NodeId>, request: &impl Serialize) -> io::Result<Call> {
         let mut calls = FuturesUnordered::new();
-        for (place, node) in (0..).zip(nodes.iter().copied()) {
-            calls.push(self.connect(node, HEAD_START * place));
+        let mut delay = Duration::ZERO;
+        self.stalls.ask_last(nodes);
+        for node in nodes.iter().copied() {
+            calls.push(self.connect(node, delay));
+            // A distant node must not lose its place to a near one.
+            delay += HEAD_START + 2 * self.mesh.round_trip(node).unwrap_or(Duration::ZERO);
         }
+
         while let Some(connected) = calls.next().await {
             let Some(mut call) = connected else { continue };
             nodes.retain(|node| *node != call.node);
@@ -188,9 +228,23 @@ async fn receive<T: DeserializeOwned>(receiver: &mut FrameReceiver) -> io::Resul
     value.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
 }
 
-async fn receive_piece(call: &mut Call) -> Option<Bytes> {
-    let has_it: bool = receive(&mut call.receiver).await.ok()?;
-    if has_it { call.receiver.receive().await.ok()? } else { None }
+async fn piece_of(mut call: Call, wanted: u64) -> io::Result<Bytes> {
+    if !receive::<bool>(&mut call.receiver).await? {
+        return Err(io::ErrorKind::NotFound.into());
+    }
+    let piece = call.receiver.receive().await.map_err(io::Error::other)?;
+    let whole = piece.filter(|piece| piece.len() as u64 == wanted);
+    whole.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+}
+
+async fn outcome_of_copy(mut call: Call) -> io::Result<()> {
+    let outcome = receive(&mut call.receiver).await.unwrap_or_else(|error| {
+        Err(CopyFailure { is_full: false, reason: format!("it did not answer: {error}") })
+    });
+    outcome.map_err(|CopyFailure { is_full, reason }| {
+        let kind = if is_full { io::ErrorKind::StorageFull } else { io::ErrorKind::Other };
+        io::Error::new(kind, format!("node {}: {reason}", call.node.0))
+    })
 }
 
 /// Sends a body. What has arrived of one that breaks off is delivered, without the final frame.

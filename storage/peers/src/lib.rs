@@ -5,15 +5,19 @@
 //! own, and its answer. Bytes travel as frames of their own.
 //!
 //! Codemap: [`Peers`] asks, and [`serve`] answers; `wire` the answers that all share; [`upload`]
-//! requests with a body.
+//! requests with a body; `stalls` nodes that greet and then do nothing.
 
 mod client;
 mod server;
+mod stalls;
+#[cfg(test)]
+mod tests;
 pub mod upload;
 mod wire;
 
 pub use self::{
     client::{Peers, others},
     server::{Exchange, serve},
+    stalls::Patience,
     wire::{Pieces, RETRY_AFTER, passing},
 };

@@ -15,9 +15,14 @@ use state_machine::{
 };
 use storage_io::disk;
 use storage_peers::Pieces;
-use tokio::fs::{self, File};
+use tokio::{
+    fs::{self, File},
+    time::timeout,
+};
 
-use crate::{Operation, Placement, Redundancy, Volume};
+use crate::{
+    Operation, Placement, Redundancy, Volume, local_copy::LocalCopy, read::LOCAL_PIECE_WITHIN,
+};
 
 /// How long a new blob waits for a row that retains it.
 const UNUSED_FOR: Duration = Duration::from_hours(24);
@@ -105,14 +110,17 @@ impl BlobStore {
         let volume = &self.0;
         let name = parse(id)?.part(Variant::Original);
 
-        // A copy is whole or absent, so this needs no row.
         if range.end.saturating_sub(range.start) <= READ_BYTES_MAX
-            && let Ok(bytes) = volume.folder.read(&name, None, range.clone()).await
+            && let Some(part) = volume.known_parts.get(&name)
         {
-            return Ok(bytes.into());
+            let mut copy = LocalCopy::stored(volume, name.clone(), part);
+            if let Ok(Ok(bytes)) = timeout(LOCAL_PIECE_WITHIN, copy.read(range.clone())).await {
+                return Ok(bytes);
+            }
         }
 
         let (object, part) = self.existing(id).await?;
+        volume.known_parts.insert(&name, part);
         if range.end.min(part.bytes).saturating_sub(range.start) > READ_BYTES_MAX {
             let message = "the range is too long to be read at once";
             return Err(NodeError::new(ErrorCode::FileTooLarge, message));
@@ -136,8 +144,8 @@ impl BlobStore {
         self.0.read(&object, &part, range).await
     }
 
-    /// Makes the blob a local file at `to`, whole or not at all: a hard link to this node's copy,
-    /// or a verified copy. The file must not be written to.
+    /// Makes the blob a local file at `to`, verified, and whole or not at all: a hard link to this
+    /// node's copy, or a download. The file must not be written to.
     ///
     /// # Errors
     /// As [`Self::read`], or the disk is full.
@@ -216,19 +224,19 @@ impl BlobStore {
     async fn link_or_fetch(&self, object: &Object, part: &Part, to: &Path) -> io::Result<()> {
         let volume = &self.0;
         let name = object.id.part(part.variant);
-        let copy = volume.folder.open_copy(&name, part.bytes).await;
-        if copy.is_some() && fs::hard_link(volume.folder.copy(&name), to).await.is_ok() {
+        let is_sound = volume.check_copy(&name, part).await.is_ok();
+        if is_sound && fs::hard_link(volume.folder.copy(&name), to).await.is_ok() {
             return Ok(());
         }
 
         // `to` may be on another disk than the volume.
         disk::check_space(to, part.bytes, volume.reserve_bytes()).await?;
-        match copy {
+        match volume.folder.open_copy(&name, part.bytes).await.filter(|_| is_sound) {
             Some(copy) => {
                 let pieces = disk::read(copy, 0..part.bytes).await?;
                 disk::write_verified(to, pieces, &part.sha256).await
             }
-            None => volume.download(object, part, to).await,
+            None => volume.download(object, part, to).await.map(drop),
         }
     }
 }

@@ -130,6 +130,9 @@ impl Census {
                 Location::Bucket if volume.bucket().is_some() => status.in_bucket += amount.objects,
                 Location::Bucket => status.unavailable += amount.objects,
                 Location::Nodes(nodes) => match view.health(nodes) {
+                    Health::Whole if view.shares_a_region(nodes) => {
+                        status.sharing_a_region += amount.objects;
+                    }
                     Health::Whole => {}
                     Health::UnderReplicated => status.under_replicated += amount.objects,
                     Health::Unavailable => status.unavailable += amount.objects,
@@ -209,6 +212,7 @@ fn set_gauges(status: &CollectionStatus) {
         ("stoa_storage_objects", status.objects),
         ("stoa_storage_bytes", status.bytes),
         ("stoa_storage_objects_under_replicated", status.under_replicated),
+        ("stoa_storage_objects_sharing_a_region", status.sharing_a_region),
         ("stoa_storage_objects_unavailable", status.unavailable),
         ("stoa_storage_objects_lost", status.lost),
     ] {

@@ -22,7 +22,7 @@ pub struct Config {
     pub copies: usize,
     /// The seconds after which an unreachable node's copies are replaced, from 1 to 604800.
     pub node_lost_after_s: u64,
-    /// The days between two checks of a node's copies against their checksums, at most 366. With 0
+    /// The days between two checks of a node's files against their checksums, at most 366. With 0
     /// they are checked only on request.
     pub scrub_days: u32,
     /// How many bytes a node reads in a second for those checks, at least 100000.
@@ -79,6 +79,10 @@ pub struct Settings {
     pub library: VolumeSettings,
     /// Where recordings and screenshots are.
     pub recordings: VolumeSettings,
+    /// The bucket that finished recordings are uploaded to. The store only keeps its stamp.
+    pub uploaded_recordings: Option<Bucket>,
+    /// This node's region.
+    pub region: Option<String>,
 }
 
 impl Settings {

@@ -172,7 +172,7 @@ impl Store {
     pub async fn announce_removal(&self, node: NodeId, is_removing: bool) {
         let request = StoreRequest::Removing(is_removing);
         if node == self.0.node.id {
-            self.handle(&request);
+            self.handle(&request).await;
         } else if self.0.node.log.reachable().contains(&node) {
             let _is_dead =
                 timeout(ANNOUNCED_WITHIN, peers::ask(&self.0.node.peers, node, &request)).await;
@@ -301,6 +301,8 @@ fn unsettled(leaving: NodeId, reports: &BTreeMap<NodeId, NodeReport>) -> Option<
         (true, NodeReport { writing: writing @ 1.., .. }) => {
             Some(format!("node {} is storing {writing} new objects", node.0))
         }
+        // It cannot finish a check, and a disk that hangs is a good reason to remove it.
+        (true, NodeReport { stands_aside, .. }) if !stands_aside.is_empty() => None,
         (_, NodeReport { checking: true, .. }) => {
             Some(format!("node {} is checking that it has its copies", node.0))
         }

@@ -3,11 +3,13 @@
 //! | path | content |
 //! |---|---|
 //! | `stored/XX/NAME` | a copy of a part; `XX` is its object's shard |
+//! | `sums/XX/NAME` | the sums of the blocks of a large copy; made again if they are missing |
 //! | `orphans/NAME` | a copy that the log does not know, modified when it was set aside |
 //! | `damaged/NAME` | a copy with a wrong checksum, until a sound one is here |
 //! | `uploads/` | incomplete uploads |
 //! | `scratch/` | work in progress; emptied at every start |
 //! | `node` | the id of the node whose folder this is |
+//! | `cluster` | the id of the cluster whose folder this is |
 
 use std::{
     io::{self, Write as _},
@@ -19,10 +21,16 @@ use std::{
 
 use proto::id::NodeId;
 use state_machine::objects::{Collection, Object, ObjectId, PartName};
-use storage_io::disk;
+use storage_io::{
+    checked::{BlockSums, UNSUMMED_BYTES_MAX},
+    disk,
+};
 use tokio::fs::{self, File};
 
-use crate::{VolumeSettings, config::VolumeKeys};
+use crate::{VolumeSettings, config::VolumeKeys, disk_watch::DiskWatch};
+
+/// With so many reads that hang, further ones are refused: each would take a thread for ever.
+const HANGING_READS_MAX: usize = 16;
 
 /// Why a folder cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -56,6 +64,8 @@ pub enum FolderError {
 #[derive(Debug)]
 pub(crate) struct Folder {
     root: PathBuf,
+    reads: DiskWatch,
+    writes: DiskWatch,
 }
 
 impl Folder {
@@ -64,7 +74,7 @@ impl Folder {
         settings: &VolumeSettings,
         node: NodeId,
     ) -> Result<Self, FolderError> {
-        let folder = Self { root: settings.folder.clone() };
+        let folder = Self::at(settings.folder.clone());
         if !settings.is_folder_configured && !folder.root.exists() {
             return Ok(folder);
         }
@@ -73,12 +83,16 @@ impl Folder {
         match folder.claim(key, node) {
             // Released versions let nodes share the folder of recordings.
             Err(shared @ FolderError::Shared { .. }) if collection == Collection::Recordings => {
-                let own = Self { root: folder.root.join(format!("node-{}", node.0)) };
+                let own = Self::at(folder.root.join(format!("node-{}", node.0)));
                 tracing::warn!(copies = ?own.root, "{shared}");
                 own.claim(key, node).map(|()| own)
             }
             claimed => claimed.map(|()| folder),
         }
+    }
+
+    fn at(root: PathBuf) -> Self {
+        Self { root, reads: DiskWatch::default(), writes: DiskWatch::default() }
     }
 
     /// Writes a node's id into a marker that has none. Nodes that shared a folder would take one
@@ -136,11 +150,24 @@ impl Folder {
         copy_path(&self.root, name)
     }
 
+    pub(crate) fn sums_of_shard(&self, shard: u8) -> PathBuf {
+        self.root.join(format!("sums/{shard:02x}"))
+    }
+
+    pub(crate) fn sums(&self, name: &PartName) -> PathBuf {
+        self.sums_of_shard(name.object.shard()).join(name.to_string())
+    }
+
+    pub(crate) fn stamp(&self) -> PathBuf {
+        self.root.join("cluster")
+    }
+
     pub(crate) fn orphan(&self, name: &PartName) -> PathBuf {
         self.orphans().join(name.to_string())
     }
 
     pub(crate) async fn temporary(&self) -> io::Result<PathBuf> {
+        let _in_flight = self.writes.begin();
         disk::create_folder(&self.scratch()).await?;
         Ok(self.scratch().join(format!("{:016x}", rand::random::<u64>())))
     }
@@ -166,9 +193,9 @@ impl Folder {
         tokio::task::spawn_blocking(compare).await?
     }
 
-    /// The whole of a range of this node's copy, in one trip to a blocking thread. With `bytes`,
-    /// the copy must have that size.
-    pub(crate) async fn read(
+    /// A range of a copy that is too new for its row to have a checksum. With `bytes`, it must have
+    /// that size.
+    pub(crate) async fn read_unverified(
         &self,
         name: &PartName,
         bytes: Option<u64>,
@@ -186,11 +213,77 @@ impl Folder {
             let mut piece = vec![0; length.map_err(io::Error::other)?];
             file.read_exact_at(&mut piece, range.start).map(|()| piece)
         };
-        tokio::task::spawn_blocking(read).await?
+        self.read_blocking(read).await
+    }
+
+    /// Runs a short read on a blocking thread, unless the disk hangs.
+    pub(crate) async fn read_blocking<T: Send + 'static>(
+        &self,
+        read: impl FnOnce() -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        if self.reads.overdue() >= HANGING_READS_MAX {
+            return Err(io::Error::new(io::ErrorKind::TimedOut, "this node's disk hangs"));
+        }
+
+        // The thread holds it, because the caller may stop waiting.
+        let in_flight = self.reads.begin();
+        let watched = move || {
+            let _in_flight = in_flight;
+            read()
+        };
+        tokio::task::spawn_blocking(watched).await?
+    }
+
+    /// Whether the disk has stopped answering.
+    pub(crate) fn hangs(&self) -> bool {
+        self.writes.overdue() > 0 || self.reads.overdue() >= HANGING_READS_MAX
+    }
+
+    /// Creates an empty file in the scratch folder. A disk that hangs is noticed by it.
+    pub(crate) async fn create_temporary(&self) -> io::Result<PathBuf> {
+        let path = self.temporary().await?;
+        let _in_flight = self.writes.begin();
+        File::create(&path).await.map(|_| path)
+    }
+
+    /// Stores the sums of a copy of so many `bytes` if it needs any, and says whether that is done.
+    /// They are not synced: wrong ones are made again.
+    pub(crate) async fn keep_sums(&self, name: &PartName, bytes: u64, sums: &BlockSums) -> bool {
+        let path = self.sums(name);
+        if bytes <= UNSUMMED_BYTES_MAX
+            || fs::read(&path).await.is_ok_and(|old| old == sums.as_ref())
+        {
+            return true;
+        }
+
+        let write = async {
+            if self.hangs() {
+                return Err(io::ErrorKind::TimedOut.into());
+            }
+            fs::create_dir_all(self.sums_of_shard(name.object.shard())).await?;
+            self.replace(&path, sums.as_ref()).await?;
+
+            // The object may have been deleted meanwhile.
+            if fs::try_exists(self.copy(name)).await? { Ok(()) } else { disk::remove(&path).await }
+        };
+        let written: io::Result<()> = write.await;
+        written.inspect_err(|error| tracing::debug!(%name, %error, "sums were not stored")).is_ok()
+    }
+
+    /// Writes a small file, whole or not at all. It is not synced.
+    pub(crate) async fn replace(&self, path: &Path, content: &[u8]) -> io::Result<()> {
+        let partial = self.create_temporary().await?;
+        let replaced = async {
+            fs::write(&partial, content).await?;
+            fs::rename(&partial, path).await
+        };
+        let replaced = replaced.await;
+        disk::remove(&partial).await.and(replaced)
     }
 
     /// Makes a synced file this node's copy, durably.
     pub(crate) async fn keep(&self, from: &Path, name: &PartName) -> io::Result<()> {
+        let _in_flight = self.writes.begin();
         let copy = self.copy(name);
         disk::create_folder(&self.shard(name.object.shard())).await?;
         fs::rename(from, &copy).await?;
@@ -209,6 +302,7 @@ impl Folder {
         for variant in id.collection().variants() {
             let name = id.part(*variant);
             disk::remove(&self.copy(&name)).await?;
+            disk::remove(&self.sums(&name)).await?;
             disk::remove(&self.orphan(&name)).await?;
             disk::remove(&self.damaged().join(name.to_string())).await?;
         }

@@ -7,28 +7,36 @@
 //!
 //! Invariants: a row is committed before any byte of its object is written, so bytes without a row
 //! are not in use; a copy is synced before a row lists it; only a member of the cluster counts as a
-//! holder; a spare copy goes only after the holders have verified theirs.
+//! holder; a spare copy goes only after the holders have verified theirs; bytes are verified as
+//! they are read; nothing is deleted under another cluster's stamp.
 //!
-//! Codemap: `volume` a collection on this node, with its `folder` and its `space`; `write` and
-//! `read` move bytes, `blobs` adds the rows of the library and of recordings; `placement` decides,
-//! without I/O, where copies belong; `upkeep` repairs, scrubs and deletes; `census` counts,
-//! `status` shows the counts; `departure` hands a node's copies over; `peers` requests between
-//! nodes.
+//! Codemap: `volume` a collection on this node, with its `folder`, its `space` and a `disk_watch`;
+//! `write` and `read` move bytes, `blobs` adds the rows of the library and of recordings;
+//! `local_copy` verifies ranges, and `verify` whole copies; `placement` decides, without I/O, where
+//! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
+//! allow it; `census` counts, `status` shows the counts; `departure` hands a node's copies over;
+//! `peers` requests between nodes, and `transfers` their progress.
 
 mod blobs;
 mod census;
 mod config;
 mod departure;
+mod disk_watch;
 mod failures;
 mod folder;
+mod local_copy;
 mod object_lock;
 mod peers;
 mod placement;
 mod presence;
 mod read;
+mod regions;
 mod space;
+mod stamps;
 mod status;
+mod transfers;
 mod upkeep;
+mod verify;
 mod volume;
 mod write;
 
@@ -38,6 +46,7 @@ use mesh::Mesh;
 use platform_log::LogClient;
 use proto::id::NodeId;
 pub use state_machine::objects::{Collection, Object, ObjectId, Part, PartName};
+use storage_io::OwnCluster;
 use storage_peers::Peers;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -47,15 +56,17 @@ pub use self::{
     departure::{HandOver, RemovalHold},
     failures::{Failure, Operation},
     folder::{FolderError, copy_path, stems_in},
+    local_copy::CachedCopy,
     peers::FilesRequest,
     space::Reservation,
+    stamps::TakenOver,
     status::{CollectionStatus, LostObject, NodeReport, NodeStatus, Status},
     volume::Volume,
     write::{Placement, Redundancy},
 };
 use self::{
     census::CensusCache, config::ScrubSettings, departure::Departures, presence::Presence,
-    upkeep::ScrubProgress,
+    regions::Regions, stamps::StampedBucket, upkeep::ScrubProgress,
 };
 
 /// Rows that are read at once.
@@ -71,6 +82,7 @@ struct Shared {
     files: Arc<Volume>,
     library: Arc<Volume>,
     recordings: Arc<Volume>,
+    buckets: Vec<StampedBucket>,
     census: CensusCache,
     scrub: ScrubSettings,
     scrub_progress: ScrubProgress,
@@ -89,6 +101,14 @@ struct LocalNode {
     peers: Peers,
     presence: Presence,
     departures: Departures,
+    regions: Regions,
+}
+
+impl LocalNode {
+    fn own_cluster(&self) -> OwnCluster {
+        let log = self.log.clone();
+        OwnCluster::new(move || log.cluster().map(|identity| identity.id))
+    }
 }
 
 impl Store {
@@ -104,7 +124,14 @@ impl Store {
             peers: Peers::new(mesh.clone(), mesh::Channel::Storage),
             presence: Presence::new(),
             departures: Departures::default(),
+            regions: Regions::default(),
         });
+        node.regions.set(node.id, settings.region.as_ref());
+
+        let buckets =
+            [&settings.files.bucket, &settings.library.bucket, &settings.uploaded_recordings];
+        let buckets = buckets.into_iter().flatten().cloned();
+        let buckets = StampedBucket::all(buckets.map(|bucket| bucket.used_by(node.own_cluster())));
 
         let mut disks = space::Disks::default();
         let mut open = |collection, volume| Volume::open(collection, volume, &node, &mut disks);
@@ -112,6 +139,7 @@ impl Store {
             files: Arc::new(open(Collection::Files, settings.files)?),
             library: Arc::new(open(Collection::Library, settings.library)?),
             recordings: Arc::new(open(Collection::Recordings, settings.recordings)?),
+            buckets,
             census: CensusCache::default(),
             scrub: settings.config.scrub(),
             scrub_progress: ScrubProgress::default(),
@@ -150,10 +178,17 @@ impl Store {
         BlobStore::new(Arc::clone(self.volume(collection)))
     }
 
-    /// The other members in reach that may take a copy, in an order that `seed` varies.
+    /// The other members in reach that may take a copy: those in other regions first, and otherwise
+    /// in an order that `seed` varies.
     #[must_use]
     pub fn copy_targets(&self, seed: u8) -> Vec<NodeId> {
         self.0.recordings.view().targets(seed, &[])
+    }
+
+    /// For a bucket in which this cluster deletes, so that it heeds the stamp.
+    #[must_use]
+    pub fn own_cluster(&self) -> OwnCluster {
+        self.0.node.own_cluster()
     }
 
     fn volumes(&self) -> [&Arc<Volume>; 3] {

@@ -3,7 +3,7 @@
 //! Bytes travel on the channel of chat's files or on that of blobs, in the forms that released
 //! versions know. All variants are append-only.
 
-use std::{io, ops::Range, sync::Arc};
+use std::{io, ops::Range, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use mesh::{Channel, LinkError};
@@ -12,12 +12,16 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     blobs::Place,
     files::{self, Address, FileId, Variant},
-    objects::{Collection, Object, ObjectId, Part, PartName},
+    objects::{Collection, Object, ObjectId, Part, PartName, Record},
 };
 use storage_io::tus::Chunk;
-use storage_peers::{Exchange, Peers};
+use storage_peers::{Exchange, Patience, Peers};
+use tokio::time::timeout;
 
-use crate::{NodeReport, Store, Volume, failures::count_refusal};
+use crate::{NodeReport, Store, Volume, failures::count_refusal, local_copy::LocalCopy};
+
+/// The time to catch up with the log, for a piece of an object that this node has no row of.
+const ROW_WITHIN: Duration = Duration::from_secs(2);
 
 /// A request on the channel of chat's files. Their service listens there, and passes `Read` and
 /// `Copy` on to [`Volume::answer_read`] and [`Volume::answer_copy`].
@@ -59,6 +63,29 @@ pub(crate) enum StoreRequest {
     Scrub,
     /// The node itself is removed in a moment; `false`: that was refused.
     Removing(bool),
+    /// Asks the node to stamp its folders with this cluster's id, whatever they had.
+    TakeOver,
+}
+
+/// Who waits for a copy.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Urgency {
+    /// A client, which can try again.
+    Upload,
+    /// Nobody.
+    Repair,
+}
+
+impl Urgency {
+    /// How long the last node that is left may fetch nothing. It syncs or verifies meanwhile, which
+    /// takes longer for more `bytes`.
+    fn silence_max(self, bytes: u64) -> Duration {
+        let (at_least, bytes_per_s) = match self {
+            Self::Upload => (Duration::from_secs(15), 4 << 20),
+            Self::Repair => (Duration::from_mins(10), 1 << 20),
+        };
+        at_least + Duration::from_secs(bytes / bytes_per_s)
+    }
 }
 
 /// The most that one request reads.
@@ -90,15 +117,20 @@ pub(crate) async fn read(
     }
 }
 
-/// Has one of `nodes` make sure that it has a sound copy, and says which. Those that were asked
+/// Has one of `nodes` make sure that it has a sound copy, and says which. Those that have answered
 /// leave the list.
 pub(crate) async fn copy(
     volume: &Volume,
     nodes: &mut Vec<NodeId>,
     id: &ObjectId,
     parts: &[Part],
+    urgency: Urgency,
 ) -> io::Result<NodeId> {
     let bytes = parts.iter().map(|part| part.bytes).sum();
+    let fetches = volume.transfers.follow(id);
+    let heard_at = |node: NodeId| fetches.lock().get(&node).copied();
+    let patience = Patience { silence_max: urgency.silence_max(bytes), heard_at: &heard_at };
+
     if let Some(file) = id.file() {
         // A copy needs no media type.
         let with_type = |&Part { variant, bytes, sha256 }: &Part| files::Part {
@@ -108,12 +140,12 @@ pub(crate) async fn copy(
             sha256,
         };
         let request = FilesRequest::Copy { file, parts: parts.iter().map(with_type).collect() };
-        return volume.peers.copy(nodes, &request, bytes).await;
+        return volume.peers.copy(nodes, &request, patience).await;
     }
 
     let Part { sha256, .. } = parts.first().ok_or(io::ErrorKind::InvalidInput)?;
     let request = BlobRequest::Copy { id: id.to_string(), bytes, sha256: *sha256 };
-    volume.peers.copy(nodes, &request, bytes).await
+    volume.peers.copy(nodes, &request, patience).await
 }
 
 /// Has a node check its copy of an object. If it does not hear this, its scrub finds the damage.
@@ -141,9 +173,11 @@ pub(crate) fn serve(store: &Store) {
 
     let shared = store.clone();
     let answer = move |request: StoreRequest, exchange: Exchange| {
-        let report = serde_json::to_string(&shared.handle(&request));
+        shared.0.node.regions.on_request(exchange.from);
+        let store = shared.clone();
         async move {
-            let Ok(report) = report else { return Ok(()) };
+            let report = store.handle(&request).await;
+            let Ok(report) = serde_json::to_string(&report) else { return Ok(()) };
             exchange.reply(&report).await
         }
     };
@@ -176,19 +210,51 @@ impl Volume {
     /// # Errors
     /// The link fails.
     pub async fn answer_read(
-        &self,
+        self: &Arc<Self>,
         name: &PartName,
         bytes: Option<u64>,
         range: Range<u64>,
         exchange: Exchange,
     ) -> Result<(), LinkError> {
         let end = range.end.min(range.start.saturating_add(piece_bytes(self.collection)));
-        let piece = self.folder.read(name, bytes, range.start..end).await.ok();
+        let piece = self.read_for(exchange.from, name, bytes, range.start..end).await.ok();
 
         if piece.is_none() {
             self.note_missing(&name.object).await;
         }
         exchange.reply_piece(piece.as_deref()).await
+    }
+
+    async fn read_for(
+        self: &Arc<Self>,
+        node: NodeId,
+        name: &PartName,
+        bytes: Option<u64>,
+        range: Range<u64>,
+    ) -> io::Result<Bytes> {
+        let is_being_copied = self.transfers.on_fetch(&name.object, node);
+        if let Some(part) = self.known_parts.get(name) {
+            return LocalCopy::stored(self, name.clone(), part).read(range).await;
+        }
+
+        let mut record = self.record(&name.object).await;
+        if !is_being_copied && !matches!(record, Ok(Record::Stored(_))) {
+            // Without a copy, this node need not catch up to say so.
+            self.folder.read_unverified(name, bytes, 0..0).await?;
+            record = timeout(ROW_WITHIN, self.find(&name.object)).await?;
+        }
+
+        match record.map_err(io::Error::other)? {
+            Record::Stored(object) => {
+                let part = object.parts.iter().find(|part| part.variant == name.variant);
+                let part = *part.ok_or(io::ErrorKind::NotFound)?;
+                self.known_parts.insert(name, part);
+                LocalCopy::stored(self, name.clone(), part).read(range).await
+            }
+            // It has just been written, and a node that takes a copy verifies the whole of it.
+            Record::Writing => Ok(self.folder.read_unverified(name, bytes, range).await?.into()),
+            Record::Deleted | Record::Unknown => Err(io::ErrorKind::NotFound.into()),
+        }
     }
 
     /// Answers another node's request to take a copy from it.

@@ -1,6 +1,6 @@
-//! An object's bytes from wherever they are: this node's copy, other nodes, or S3.
+//! An object's bytes from wherever they are sound: this node's copy, other nodes, or S3.
 
-use std::{io, iter, ops::Range, path::Path, sync::Arc};
+use std::{io, iter, ops::Range, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -12,14 +12,24 @@ use state_machine::{
     blobs::Place,
     objects::{Object, ObjectId, Part, PartName, Record},
 };
-use storage_io::disk;
+use storage_io::{
+    checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
+    disk,
+};
 use storage_peers::Pieces;
+use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::{Operation, Volume, peers};
+use crate::{CachedCopy, Operation, Volume, local_copy::LocalCopy, peers};
 
 /// Pieces of one range that are asked for at once.
 const PIECES_AHEAD_MAX: usize = 3;
+/// What is read from this node's disk at once. A copy without sums is so read only once.
+const LOCAL_PIECE_BYTES: u64 = UNSUMMED_BYTES_MAX;
+/// The time for a piece from this node's disk, after which the other copies are tried.
+pub(crate) const LOCAL_PIECE_WITHIN: Duration = Duration::from_secs(3);
+/// The further time for it if there is no other. Its copy may have to be read whole first.
+const LAST_COPY_WITHIN: Duration = Duration::from_mins(1);
 
 /// Where the pieces of a part are asked for.
 #[derive(Clone)]
@@ -29,8 +39,56 @@ enum Source {
     Nodes(Arc<[NodeId]>),
 }
 
+/// A read that takes its pieces from this node's disk for as long as they are sound and come soon.
+struct RangeRead {
+    volume: Arc<Volume>,
+    object: Object,
+    part: Part,
+    copy: LocalCopy,
+    left: Range<u64>,
+}
+
+impl RangeRead {
+    /// The next piece from the disk, or else all the rest from elsewhere.
+    async fn advance(mut self) -> io::Result<Option<(Pieces, Self)>> {
+        if self.left.is_empty() {
+            return Ok(None);
+        }
+        let (pieces, end) = self.next_pieces().await?;
+        self.left.start = end;
+        Ok(Some((pieces, self)))
+    }
+
+    /// Also returns where they end.
+    async fn next_pieces(&mut self) -> io::Result<(Pieces, u64)> {
+        let Self { volume, object, part, copy, left } = self;
+        let end = left.end.min((left.start + 1).next_multiple_of(LOCAL_PIECE_BYTES));
+        let only = |piece: Bytes| (stream::iter([Ok(piece)]).boxed(), end);
+
+        let mut local = pin!(copy.read(left.start..end));
+        let has_failed = match timeout(LOCAL_PIECE_WITHIN, &mut local).await {
+            Ok(Ok(piece)) => return Ok(only(piece)),
+            Ok(Err(error)) => {
+                let is_missing = error.kind() == io::ErrorKind::NotFound;
+                if is_missing && object.nodes().contains(&volume.node.id) {
+                    volume.note_missing(&object.id).await;
+                }
+                true
+            }
+            Err(_) => false,
+        };
+
+        match volume.read_elsewhere(object, part, left.clone()).await {
+            Ok(pieces) => Ok((pieces, left.end)),
+            Err(error) if has_failed => Err(error),
+            Err(_) => Ok(only(timeout(LAST_COPY_WITHIN, local).await??)),
+        }
+    }
+}
+
 impl Volume {
-    /// A range of a part. If nobody has it, that shows here and not in the middle of a response.
+    /// A verified range of a part. If nobody has it, that shows here and not in the middle of a
+    /// response.
     ///
     /// # Errors
     /// `FileLost`, `FileNotFound` if it was deleted meanwhile, or `StorageUnavailable`.
@@ -40,18 +98,37 @@ impl Volume {
         part: &Part,
         range: Range<u64>,
     ) -> Result<Pieces, NodeError> {
-        let first_and_rest = async {
-            let mut pieces = self.open_part(object, part, range).await?;
-            let first = pieces.try_next().await?;
-            Ok(stream::iter(first.map(Ok)).chain(pieces.fuse()).boxed())
-        };
-        match first_and_rest.await {
+        self.read_with_cache(object, part, range, None).await
+    }
+
+    /// As [`Self::read`]. A `cached` copy takes the place of this node's own.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub async fn read_with_cache(
+        self: &Arc<Self>,
+        object: &Object,
+        part: &Part,
+        range: Range<u64>,
+        cached: Option<Arc<CachedCopy>>,
+    ) -> Result<Pieces, NodeError> {
+        let mut copy = LocalCopy::stored(self, object.id.part(part.variant), *part);
+        if let Some(cached) = cached {
+            copy = copy.in_cache(cached);
+        }
+        let left = range.start..range.end.min(part.bytes);
+        let volume = Arc::clone(self);
+        let read = RangeRead { volume, object: object.clone(), part: *part, copy, left };
+
+        let pieces = stream::try_unfold(read, RangeRead::advance).try_flatten().boxed();
+        match with_first_piece(pieces).await {
             Ok(pieces) => Ok(pieces),
             Err(error) => Err(self.explain(&object.id, &error).await),
         }
     }
 
     /// Writes a part from elsewhere to a new file, verified and synced, within the disk's reserve.
+    /// Returns the sums of its blocks.
     ///
     /// # Errors
     /// No node has a sound copy, or the disk is full. Nothing is left at `to`.
@@ -60,7 +137,7 @@ impl Volume {
         object: &Object,
         part: &Part,
         to: &Path,
-    ) -> io::Result<()> {
+    ) -> io::Result<BlockSums> {
         let name = object.id.part(part.variant);
         let source = self.source(object);
         let mut written = self.download_from(source.clone(), &name, part, to).await;
@@ -72,7 +149,7 @@ impl Volume {
             for node in nodes.iter().copied() {
                 written = self.download_from(Source::Nodes([node].into()), &name, part, to).await;
                 match &written {
-                    Ok(()) => break,
+                    Ok(_) => break,
                     Err(error) if is_damage(error) => peers::suspect(self, node, &object.id).await,
                     Err(_) => {}
                 }
@@ -119,23 +196,36 @@ impl Volume {
         peers::read(self, nodes, &object.id.part(part.variant), part.bytes, its_end).await.is_ok()
     }
 
-    async fn open_part(
+    /// Other nodes verify what they send, unless they run 0.3.0. For those, and for S3, a whole
+    /// part is verified here too.
+    async fn read_elsewhere(
         self: &Arc<Self>,
         object: &Object,
         part: &Part,
         range: Range<u64>,
     ) -> io::Result<Pieces> {
         let name = object.id.part(part.variant);
-        let end = range.end.min(part.bytes);
-        let range = range.start.min(end)..end;
-        if let Some(copy) = self.folder.open_copy(&name, part.bytes).await {
-            return Ok(disk::read(copy, range).await?.fuse().boxed());
+        let is_whole = range == (0..part.bytes);
+        let pieces = self.read_from(self.source(object), &name, part.bytes, range);
+        if !is_whole {
+            return with_first_piece(pieces).await;
         }
 
-        if object.nodes().contains(&self.node.id) {
-            self.note_missing(&object.id).await;
+        let volume = Arc::clone(self);
+        let suspect = object.clone();
+        let pieces = disk::verified(pieces, part.bytes, part.sha256).inspect_err(move |error| {
+            if is_damage(error) {
+                tokio::spawn(Arc::clone(&volume).suspect_holders(suspect.clone()));
+            }
+        });
+        with_first_piece(pieces.boxed()).await
+    }
+
+    async fn suspect_holders(self: Arc<Self>, object: Object) {
+        self.record_failure(&object.id, Operation::Verify, &"its bytes have a wrong checksum");
+        for node in object.nodes().iter().filter(|node| **node != self.node.id) {
+            peers::suspect(&self, *node, &object.id).await;
         }
-        Ok(self.read_from(self.source(object), &name, part.bytes, range))
     }
 
     fn source(&self, object: &Object) -> Source {
@@ -151,13 +241,18 @@ impl Volume {
         name: &PartName,
         part: &Part,
         to: &Path,
-    ) -> io::Result<()> {
+    ) -> io::Result<BlockSums> {
         let room = self.space.reserve(part.bytes);
         let mut room = room.map_err(|full| io::Error::new(io::ErrorKind::StorageFull, full))?;
 
         let pieces = self.read_from(source, name, part.bytes, 0..part.bytes);
-        let pieces = pieces.inspect_ok(move |piece| room.spend(piece.len() as u64));
-        disk::write_verified(to, pieces, &part.sha256).await
+        let mut summer = BlockSummer::new(&part.sha256);
+        let pieces = pieces.inspect_ok(|piece| {
+            room.spend(piece.len() as u64);
+            summer.update(piece);
+        });
+        disk::write_verified(to, pieces, &part.sha256).await?;
+        Ok(summer.finish())
     }
 
     /// Each piece is a request and a task of its own. A slow reader so holds no stream between
@@ -199,6 +294,12 @@ impl Volume {
         }
         Ok(piece)
     }
+}
+
+/// The same pieces, once the first has come.
+async fn with_first_piece(mut pieces: Pieces) -> io::Result<Pieces> {
+    let Some(first) = pieces.try_next().await? else { return Ok(stream::empty().boxed()) };
+    Ok(stream::iter([Ok(first)]).chain(pieces.fuse()).boxed())
 }
 
 fn is_damage(error: &io::Error) -> bool {

@@ -14,10 +14,13 @@ use std::{
 use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError, Retry};
 use storage_io::disk;
+use tokio::{sync::Semaphore, time::timeout};
 
 use crate::failures::count_refusal;
 
 const RETRY_AFTER: Duration = Duration::from_mins(1);
+/// The time for a disk to tell its free space for a report.
+const MEASURED_WITHIN: Duration = Duration::from_secs(1);
 
 /// The sum of all reservations by file system, so that collections on one disk do not promise the
 /// same room twice.
@@ -32,6 +35,8 @@ pub(crate) struct Space {
     reserve_key: &'static str,
     /// The sum of all reservations on its disk.
     promised: Arc<Mutex<u64>>,
+    /// Held while a report asks the disk, so that one that hangs takes only one thread.
+    measuring: Arc<Semaphore>,
 }
 
 /// Room for bytes that are not written yet, until it is dropped.
@@ -50,6 +55,7 @@ impl Disks {
             reserve_bytes: reserve.into(),
             reserve_key: key,
             promised: Arc::clone(promised),
+            measuring: Arc::new(Semaphore::new(1)),
         }
     }
 }
@@ -63,18 +69,23 @@ impl Space {
         self.reserve_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// The bytes that may still be written.
-    pub(crate) fn room(&self) -> u64 {
-        self.free().saturating_sub(self.reserve_bytes()).saturating_sub(*self.promised.lock())
+    /// The bytes that may still be written. `None`: the disk hangs.
+    pub(crate) async fn room(&self) -> Option<u64> {
+        let measure = async {
+            let turn = Arc::clone(&self.measuring).acquire_owned().await.ok()?;
+            let folder = self.folder.clone();
+            let free = tokio::task::spawn_blocking(move || {
+                let _turn = turn;
+                free_bytes(&folder)
+            });
+            free.await.ok()
+        };
+        let free = timeout(MEASURED_WITHIN, measure).await.ok()??;
+        Some(free.saturating_sub(self.reserve_bytes()).saturating_sub(*self.promised.lock()))
     }
 
     pub(crate) fn reserve(&self, bytes: u64) -> Result<Reservation, NodeError> {
-        self.reserve_of(self.free(), bytes).inspect_err(|_| count_refusal("space", 1))
-    }
-
-    /// A disk that does not tell fails at the write, with the real cause.
-    fn free(&self) -> u64 {
-        disk::space(&self.folder).map_or(u64::MAX, |space| space.free)
+        self.reserve_of(free_bytes(&self.folder), bytes).inspect_err(|_| count_refusal("space", 1))
     }
 
     fn reserve_of(&self, free: u64, bytes: u64) -> Result<Reservation, NodeError> {
@@ -93,6 +104,11 @@ impl Space {
         *promised += bytes;
         Ok(Reservation { promised: Arc::clone(&self.promised), bytes })
     }
+}
+
+/// A disk that does not tell fails at the write, with the real cause.
+fn free_bytes(folder: &Path) -> u64 {
+    disk::space(folder).map_or(u64::MAX, |space| space.free)
 }
 
 impl Reservation {

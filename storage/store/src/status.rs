@@ -12,7 +12,7 @@ use state_machine::objects::{self, Collection, ObjectId};
 use tokio::time::timeout;
 
 use crate::{
-    Failure, Store,
+    Failure, LocalNode, Store,
     census::{Amount, view_among},
     peers::{self, StoreRequest},
 };
@@ -34,9 +34,12 @@ pub struct Status {
     pub nodes: Vec<NodeStatus>,
     /// The first 100 lost objects.
     pub lost: Vec<LostObject>,
+    /// A sentence for each bucket that has another cluster's stamp.
+    #[serde(default)]
+    pub foreign_buckets: Vec<String>,
 }
 
-/// The objects of one collection. Each is counted in at most one of the last four fields.
+/// The objects of one collection. Each is counted in at most one of the last five fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CollectionStatus {
@@ -50,6 +53,9 @@ pub struct CollectionStatus {
     pub bytes: u64,
     /// Objects in S3.
     pub in_bucket: u64,
+    /// Objects that have all their copies, but in fewer regions than they could.
+    #[serde(default)]
+    pub sharing_a_region: u64,
     /// Objects that can be read, but have too few copies on members in reach.
     pub under_replicated: u64,
     /// Objects of which no member in reach is known to have a copy.
@@ -94,6 +100,12 @@ pub struct NodeReport {
     pub scrubbed_at: Option<LogTime>,
     /// Its latest failures, the oldest first.
     pub failures: Vec<Failure>,
+    /// Its region.
+    pub region: Option<String>,
+    /// The collections of which it takes no copies, because a disk hangs or its rows are unsound.
+    pub stands_aside: BTreeSet<Collection>,
+    /// The stamps of its folders that are another cluster's.
+    pub foreign_folders: BTreeSet<String>,
 }
 
 /// An object of which no member has a sound copy.
@@ -119,7 +131,8 @@ impl Store {
     pub async fn status(&self, answering: &BTreeSet<NodeId>) -> Result<Status, NodeError> {
         let log = &self.0.node.log;
         // A node that ends a repair after its report has changed the rows before they are read.
-        let mut reports = self.ask_all(answering, &StoreRequest::Report).await;
+        let reports = self.ask_all(answering, &StoreRequest::Report);
+        let (mut reports, foreign_buckets) = tokio::join!(reports, self.foreign_buckets());
         if log.has_leader() {
             // Without a leader, this node's rows are the best there is.
             let _is_behind = timeout(ANSWER_WITHIN, log.linearizable()).await;
@@ -143,7 +156,7 @@ impl Store {
             let collection = object.collection();
             Some(LostObject { object, collection, since: loss.since, assets: loss.assets })
         });
-        Ok(Status { collections, nodes, lost: lost.collect() })
+        Ok(Status { collections, nodes, lost: lost.collect(), foreign_buckets })
     }
 
     /// Has the `answering` nodes check their copies of one object, or of all, against their
@@ -160,18 +173,13 @@ impl Store {
         request: &StoreRequest,
     ) -> BTreeMap<NodeId, NodeReport> {
         let local = &self.0.node;
-        let ask = |node: NodeId| async move {
-            let report = timeout(ANSWER_WITHIN, peers::ask(&local.peers, node, request)).await;
-            Some((node, report.ok()?.ok()?))
-        };
-
-        let others = nodes.iter().copied().filter(|node| *node != local.id);
-        let reports = join_all(others.map(ask)).await.into_iter().flatten();
-        reports.chain([(local.id, self.handle(request))]).collect()
+        let mut reports = local.ask_others(nodes, request).await;
+        reports.insert(local.id, self.handle(request).await);
+        reports
     }
 
     /// Does what a request asks of this node, and reports.
-    pub(crate) fn handle(&self, request: &StoreRequest) -> NodeReport {
+    pub(crate) async fn handle(&self, request: &StoreRequest) -> NodeReport {
         match request {
             StoreRequest::Report => {}
             StoreRequest::Leaving(node) => self.on_leaving(*node),
@@ -180,9 +188,22 @@ impl Store {
             }
             StoreRequest::Suspect(id) => self.volume(id.collection()).agenda.suspect(id),
             StoreRequest::Scrub => self.0.scrub_progress.request(),
+            StoreRequest::TakeOver => {
+                let stamps = join_all(self.volumes().map(|volume| volume.take_folder_over()));
+                let _shows_in_report = timeout(ANSWER_WITHIN, stamps).await;
+            }
         }
+        self.report().await
+    }
 
+    async fn report(&self) -> NodeReport {
         let volumes = self.volumes();
+        let rooms = join_all(volumes.map(|volume| volume.space.room())).await;
+        let rooms = Collection::ALL.into_iter().zip(rooms);
+        let standing_aside =
+            volumes.iter().filter(|volume| volume.reason_to_stand_aside().is_some());
+        let foreign = volumes.iter().filter(|volume| *volume.is_folder_foreign.lock());
+
         let mut failures: Vec<Failure> =
             volumes.iter().flat_map(|volume| volume.failures()).collect();
         failures.sort_by_key(|failure| failure.at);
@@ -191,7 +212,7 @@ impl Store {
         // The scrub notes what it finds missing before it ends, so it is asked first.
         let scrubbing = self.0.scrub_progress.is_scrubbing();
         NodeReport {
-            room_bytes: volumes.map(|volume| (volume.collection, volume.space.room())).into(),
+            room_bytes: rooms.filter_map(|(collection, room)| Some((collection, room?))).collect(),
             checking: volumes.iter().any(|volume| volume.agenda.is_checking()),
             missing: volumes.iter().map(|volume| volume.agenda.missing()).sum(),
             not_in_bucket: volumes
@@ -203,7 +224,31 @@ impl Store {
             scrubbing,
             scrubbed_at: self.0.scrub_progress.finished_at(),
             failures,
+            region: self.0.node.regions.known().get(&self.0.node.id).cloned(),
+            stands_aside: standing_aside.map(|volume| volume.collection).collect(),
+            foreign_folders: foreign
+                .map(|volume| volume.folder.stamp().display().to_string())
+                .collect(),
         }
+    }
+}
+
+impl LocalNode {
+    /// The reports of those `nodes` but this one that answer a request.
+    pub(crate) async fn ask_others(
+        &self,
+        nodes: &BTreeSet<NodeId>,
+        request: &StoreRequest,
+    ) -> BTreeMap<NodeId, NodeReport> {
+        let ask = |node: NodeId| async move {
+            let report = timeout(ANSWER_WITHIN, peers::ask(&self.peers, node, request)).await;
+            let report = report.ok()?.ok()?;
+            self.regions.set(node, report.region.as_ref());
+            Some((node, report))
+        };
+
+        let others = nodes.iter().copied().filter(|node| *node != self.id);
+        join_all(others.map(ask)).await.into_iter().flatten().collect()
     }
 }
 
@@ -234,9 +279,25 @@ impl Status {
         warnings
     }
 
-    /// A sentence for each node whose disk takes no more of some collection.
+    /// What needs attention although every object is whole, as sentences for operators.
     #[must_use]
-    pub fn room_warnings(&self) -> Vec<String> {
+    pub fn cautions(&self) -> Vec<String> {
+        let mut cautions = self.room_warnings();
+        if let Some(counts) = self.counts(|collection| collection.sharing_a_region) {
+            cautions.push(format!(
+                "Copies of stored files share a region: {counts}. They are moved when a node of another region is in reach and has room."
+            ));
+        }
+
+        for NodeStatus { node, report, .. } in &self.nodes {
+            cautions.extend(report.iter().flat_map(|report| report.cautions(*node)));
+        }
+        cautions.extend_from_slice(&self.foreign_buckets);
+        cautions
+    }
+
+    /// A sentence for each node whose disk takes no more of some collection.
+    fn room_warnings(&self) -> Vec<String> {
         let warning = |status: &NodeStatus| {
             let rooms = status.report.as_ref()?.room_bytes.iter();
             let full: Vec<&str> = rooms
@@ -265,6 +326,24 @@ impl Status {
 }
 
 impl NodeReport {
+    fn cautions(&self, node: u16) -> Vec<String> {
+        let foreign = |stamp: &String| {
+            format!(
+                "Node {node} deletes nothing in the folder of {stamp}, which is another cluster's. Start the node on that cluster's data, or run `stoa cluster take-over` if that cluster is gone for good."
+            )
+        };
+        let mut cautions: Vec<String> = self.foreign_folders.iter().map(foreign).collect();
+
+        if !self.stands_aside.is_empty() {
+            let names: Vec<&str> = self.stands_aside.iter().map(|aside| aside.name()).collect();
+            cautions.push(format!(
+                "Node {node} takes no copies of {}, because a disk hangs or its rows are unsound.",
+                names.join(", ")
+            ));
+        }
+        cautions
+    }
+
     fn warnings(&self, node: u16) -> Vec<String> {
         let Self { missing, not_in_bucket, .. } = self;
         let mut warnings = Vec::new();
@@ -300,6 +379,7 @@ impl CollectionStatus {
             objects: 0,
             bytes: 0,
             in_bucket: 0,
+            sharing_a_region: 0,
             under_replicated: 0,
             unavailable: 0,
             lost: 0,

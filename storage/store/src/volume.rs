@@ -9,6 +9,7 @@ use std::{
 };
 
 use mesh::Channel;
+use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -19,17 +20,21 @@ use state_machine::{
 };
 use storage_io::Bucket;
 use storage_peers::Peers;
-use tokio::{fs::File, time::timeout};
+use tokio::time::timeout;
 
 use crate::{
     Failure, FolderError, LocalNode, Operation, Reservation, VolumeSettings,
     config::VolumeKeys,
     failures::{Failures, refusal},
     folder::Folder,
+    local_copy::KnownParts,
     object_lock::ObjectLocks,
     placement::ClusterView,
+    read::LOCAL_PIECE_WITHIN,
     space::{Disks, Space},
+    transfers::Transfers,
     upkeep::Agenda,
+    verify::Checks,
 };
 
 /// How long a command waits for a leader.
@@ -47,6 +52,12 @@ pub struct Volume {
     pub(crate) peers: Peers,
     pub(crate) locks: ObjectLocks,
     pub(crate) agenda: Agenda,
+    pub(crate) checks: Checks,
+    pub(crate) known_parts: KnownParts,
+    pub(crate) transfers: Transfers,
+    pub(crate) is_folder_configured: bool,
+    /// Whether the folder was another cluster's when its stamp was last read.
+    pub(crate) is_folder_foreign: Mutex<bool>,
     copies: usize,
     bucket: Option<Bucket>,
     failures: Failures,
@@ -72,8 +83,13 @@ impl Volume {
             peers: Peers::new(node.mesh.clone(), channel),
             locks: ObjectLocks::default(),
             agenda: Agenda::default(),
+            checks: Checks::default(),
+            known_parts: KnownParts::default(),
+            transfers: Transfers::default(),
+            is_folder_configured: settings.is_folder_configured,
+            is_folder_foreign: Mutex::new(false),
             copies: settings.copies,
-            bucket: settings.bucket,
+            bucket: settings.bucket.map(|bucket| bucket.used_by(node.own_cluster())),
             failures: Failures::default(),
         })
     }
@@ -138,15 +154,26 @@ impl Volume {
         self.folder.keep(from, name).await
     }
 
-    /// This node's copy of a part, if it has the right size.
-    pub async fn open_copy(&self, name: &PartName, bytes: u64) -> Option<File> {
-        self.folder.open_copy(name, bytes).await
+    /// Whether this node has a file for a part, sound or not. `None`: its disk does not tell.
+    pub async fn has_copy(&self, name: &PartName) -> Option<bool> {
+        let path = self.folder.copy(name);
+        let exists = self.folder.read_blocking(move || path.try_exists());
+        timeout(LOCAL_PIECE_WITHIN, exists).await.ok()?.ok()
+    }
+
+    /// Why this node takes no copies now, as a sentence for operators.
+    #[must_use]
+    pub fn reason_to_stand_aside(&self) -> Option<String> {
+        if self.folder.hangs() {
+            return Some(format!("The disk of {} hangs.", self.root().display()));
+        }
+        self.node.log.reason_to_stand_aside()
     }
 
     /// Removes all that this node has of an object, and records it if that fails.
     pub async fn remove_copy(&self, id: &ObjectId) {
         self.agenda.set_in_bucket(id, true);
-        if let Err(error) = self.folder.remove(id).await {
+        if let Err(error) = self.remove_unless_foreign(id).await {
             self.record_failure(id, Operation::Delete, &error);
         }
     }
@@ -184,7 +211,7 @@ impl Volume {
     }
 
     pub(crate) fn view(&self) -> ClusterView {
-        let LocalNode { id: own, log, presence, departures, .. } = &*self.node;
+        let LocalNode { id: own, log, presence, departures, regions, .. } = &*self.node;
         let members = log.members();
         let reachable = log.reachable();
 
@@ -192,7 +219,8 @@ impl Volume {
         let absent =
             unreachable.filter(|node| presence.absence(*node) >= self.lost_after).collect();
         let leaving = departures.leaving().intersection(&members).copied().collect();
-        ClusterView { own: *own, copies: self.copies, members, reachable, absent, leaving }
+        let regions = regions.known();
+        ClusterView { own: *own, copies: self.copies, members, reachable, absent, leaving, regions }
     }
 
     pub(crate) fn require_bucket(&self) -> io::Result<&Bucket> {

@@ -8,7 +8,11 @@ use state_machine::objects::{Object, ObjectId, Part, Record};
 use storage_io::disk;
 use tokio::fs::File;
 
-use crate::{Operation, RemovalHold, Volume, peers};
+use crate::{
+    Operation, RemovalHold, Volume,
+    peers::{self, StoreRequest, Urgency},
+    placement::ClusterView,
+};
 
 /// What becomes of a new object that no further node takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,12 +34,12 @@ pub struct Placement {
 
 impl Volume {
     /// Has other nodes copy a new object from this one: as many as are wanted, or all that are in
-    /// reach.
+    /// reach. A node that stands aside counts as out of reach.
     ///
     /// # Errors
     /// Redundancy is required, and too few of the nodes in reach took a copy.
     pub async fn replicate(
-        &self,
+        self: &Arc<Self>,
         id: &ObjectId,
         parts: &[Part],
         redundancy: Redundancy,
@@ -46,19 +50,24 @@ impl Volume {
         let staying = view.targets(id.shard(), &[]);
         let leaving = view.leaving.intersection(&view.reachable).copied();
         let leaving: Vec<NodeId> = leaving.filter(|node| *node != view.own).collect();
-        let required = view.wanted().min(1 + staying.len() + leaving.len());
+        let candidates = [staying.as_slice(), &leaving].concat();
+        let required = view.wanted().min(1 + candidates.len());
 
         let wanted = view.wanted() + usize::from(!view.stays(view.own));
-        let mut copied = self.copy_to(staying, &mut nodes, wanted, id, parts).await;
+        let mut copied = self.copy_to(&view, staying, &mut nodes, wanted, id, parts).await;
         if view.has_enough(&nodes) {
             // A node that is being removed must not be listed for ever more objects.
             nodes.retain(|node| view.stays(*node));
         } else {
             // Its copy does not count, but is better than none.
-            copied = copied.and(self.copy_to(leaving, &mut nodes, required, id, parts).await);
+            copied =
+                copied.and(self.copy_to(&view, leaving, &mut nodes, required, id, parts).await);
         }
 
-        if redundancy == Redundancy::Required && nodes.len() < required {
+        if redundancy == Redundancy::Required
+            && nodes.len() < required
+            && !self.do_others_stand_aside(&candidates, &nodes).await
+        {
             copied?;
             // One target failed, and the next took its turn.
             return Err(self.fail(
@@ -67,13 +76,25 @@ impl Volume {
                 &io::Error::other("too few nodes took a copy"),
             ));
         }
+
+        self.prepare_sums(id, parts);
         let hold = (nodes == [view.own]).then(|| self.node.departures.writing.take());
         Ok(Placement { nodes, _hold: hold })
+    }
+
+    /// Whether all `candidates` that are no `holders` say that they stand aside.
+    async fn do_others_stand_aside(&self, candidates: &[NodeId], holders: &[NodeId]) -> bool {
+        let others = candidates.iter().copied().filter(|node| !holders.contains(node)).collect();
+        let reports = self.node.ask_others(&others, &StoreRequest::Report).await;
+        others.iter().all(|node| {
+            reports.get(node).is_some_and(|report| report.stands_aside.contains(&self.collection))
+        })
     }
 
     /// Adds `targets` that take a copy to `nodes`, until those are `enough`.
     async fn copy_to(
         &self,
+        view: &ClusterView,
         mut targets: Vec<NodeId>,
         nodes: &mut Vec<NodeId>,
         enough: usize,
@@ -81,7 +102,8 @@ impl Volume {
         parts: &[Part],
     ) -> Result<(), NodeError> {
         while nodes.len() < enough && !targets.is_empty() {
-            let copied = peers::copy(self, &mut targets, id, parts).await;
+            view.prefer_other_regions(&mut targets, nodes);
+            let copied = peers::copy(self, &mut targets, id, parts, Urgency::Upload).await;
             nodes.push(copied.map_err(|error| self.fail(id, Operation::Copy, &error))?);
         }
         Ok(())
@@ -105,6 +127,10 @@ impl Volume {
 
     /// Makes this node's copy of an object from those of others, unless it has a sound one.
     pub(crate) async fn take_copy(self: &Arc<Self>, object: &Object) -> io::Result<()> {
+        if let Some(reason) = self.reason_to_stand_aside() {
+            return Err(io::Error::other(format!("it takes no copies: {reason}")));
+        }
+
         let _only_one = self.locks.lock(&object.id).await;
         // A row may be about to list it.
         self.agenda.forget_spare(&object.id);
@@ -113,17 +139,19 @@ impl Volume {
             if self.verify(&object.id, part, u64::MAX).await? {
                 continue;
             }
-            let path = self.folder.temporary().await?;
-            self.download(object, part, &path).await?;
+            let path = self.folder.create_temporary().await?;
+            let sums = self.download(object, part, &path).await?;
 
-            let kept = self.folder.keep(&path, &object.id.part(part.variant)).await;
+            let name = object.id.part(part.variant);
+            let kept = self.folder.keep(&path, &name).await;
             disk::remove(&path).await?;
             kept?;
+            self.folder.keep_sums(&name, part.bytes, &sums).await;
         }
 
         // The event of a deletion may have come before the copy.
         if matches!(self.record(&object.id).await, Ok(Record::Deleted)) {
-            self.folder.remove(&object.id).await?;
+            self.remove_unless_foreign(&object.id).await?;
         }
         Ok(())
     }

@@ -15,6 +15,7 @@ import Uppy from "@uppy/core";
 import Tus from "@uppy/tus";
 
 import { backendToken, chatToken, Chatter, ok, rest } from "../../harness/chat.mjs";
+import { stoa } from "../../harness/cluster.mjs";
 import { CHUNK_TYPE, create, describe, download, folderOf, offsetOf, onDisk, patch, sha256, tus, upload } from "../../harness/files.mjs";
 import { ROOT, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -209,7 +210,7 @@ scenario("when the disk is full uploads get 507 and messages go on, and with roo
   assert.equal((await describe(node, ada.token, idOf(path))).sha256, sha256(bytes));
 });
 
-scenario("a node refuses the folder of another, and one on the wrong log sets unknown files aside until it knows them", shared, async ({ later }) => {
+scenario("a node refuses the folder of another, and one on the wrong log sets unknown files aside only after a take-over", shared, async ({ later }) => {
   const folder = await mkdtemp(join(tmpdir(), "stoa-files-"));
   later({ close: () => rm(folder, { recursive: true }) });
   const env = { STOA_FILES__FOLDER: folder, STOA_FILES__LIMITS__RESERVE_BYTES: `${MB}` };
@@ -224,6 +225,9 @@ scenario("a node refuses the folder of another, and one on the wrong log sets un
   await rename(data, right);
   await node.spawn();
   await upload(node, token, "on a fresh log");
+  assert.match(await stoa("cluster", "storage", "--url", node.http), /deletes nothing in the folder of .*take-over/);
+  assert.ok(await exists("stored", old.id.slice(0, 2), old.id));
+  await stoa("cluster", "take-over", "--url", node.http);
   await until("the warning", () => node.log.some((line) => /does not know.*orphans=2/.test(line)));
   await node.end();
   await utimes(join(folder, "orphans", old.id), 0, 0);
@@ -233,6 +237,7 @@ scenario("a node refuses the folder of another, and one on the wrong log sets un
   await rename(data, wrong);
   await rename(right, data);
   await node.spawn();
+  await stoa("cluster", "take-over", "--url", node.http);
   await until("the file to be back", async () => `${(await download(node, kept.url)).bytes}` === "kept");
 
   await node.end();

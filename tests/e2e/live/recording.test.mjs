@@ -208,7 +208,7 @@ scenario("recordings go to an S3 store as soon as it answers, and are had from t
   await recordings(node, `/running/${room}`, { method: "DELETE" });
   const { name } = await hears(shared.webhooks, "recording_finished", ({ stream }) => stream === room);
   await node.killAndStartAgain();
-  assert.equal((await onDisk(node)).length, 1, "it is kept until it is stored");
+  assert.equal((await onDisk(node)).filter((path) => !path.startsWith("sums/")).length, 1, "it is kept until it is stored");
   await store.start();
   const stored = await hears(shared.webhooks, "recording_stored", (file) => file.name === name);
   assert.equal(stored.location, `s3://lives/calls/${name}`);

@@ -116,6 +116,13 @@ async fn delete(
     Path(name): Path<String>,
 ) -> Result<StatusCode, Error> {
     known(&name)?;
+    // A deletion that another cluster's stamp forbids must not be done by half.
+    if let Some(store) = &recordings.shared.store
+        && store.len(&name).await.is_ok()
+    {
+        store.check_deletable().await.map_err(|error| failed(&error))?;
+    }
+
     let here = match delete_from_disks(&recordings.shared, &name).await {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(&error)),
         here => here,
@@ -197,7 +204,10 @@ pub(super) fn failed(error: &io::Error) -> Error {
     }
     match error.kind() {
         io::ErrorKind::NotFound => Error::not_found(),
-        io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData | io::ErrorKind::AlreadyExists => {
+        io::ErrorKind::InvalidInput
+        | io::ErrorKind::InvalidData
+        | io::ErrorKind::AlreadyExists
+        | io::ErrorKind::ResourceBusy => {
             Error::new(StatusCode::CONFLICT, ErrorCode::UnsupportedRequest, error.to_string())
         }
         _ => {

@@ -47,8 +47,8 @@ use proto::{
     id::{EgressId, RoomName, StreamName},
     recorded_file::{RecordedFile, RecordingSource},
 };
-use storage_io::Bucket;
 pub use storage_io::S3;
+use storage_io::{Bucket, OwnCluster};
 use tokio::{
     sync::{Notify, Semaphore, broadcast, mpsc, watch},
     task::JoinHandle,
@@ -98,6 +98,8 @@ pub struct Config {
     pub retry_every: Duration,
     /// Where finished files are copied to.
     pub store: Option<S3>,
+    /// The cluster that may delete there. Without one, the bucket's stamp is not heeded.
+    pub cluster: Option<OwnCluster>,
     /// How long they stay here.
     pub retention: FileRetention,
     /// Where finished files wait for the media library, if they do: see [`Handover`].
@@ -121,6 +123,7 @@ impl Config {
             sync_every: five,
             retry_every: five,
             store: None,
+            cluster: None,
             retention: FileRetention::default(),
             handover: None,
             reserve: DiskReserve::default(),
@@ -200,7 +203,10 @@ impl Recordings {
     ) -> io::Result<Self> {
         let (naming, joins) = (Mutex::default(), Arc::new(Semaphore::new(JOINS_MAX)));
         let (running, closing) = (TaskTracker::new(), CancellationToken::new());
-        let store = config.store.as_ref().map(Bucket::open).transpose()?;
+        let mut store = config.store.as_ref().map(Bucket::open).transpose()?;
+        if let Some(cluster) = &config.cluster {
+            store = store.map(|bucket| bucket.used_by(cluster.clone()));
+        }
         let (unstored, finished) = (Mutex::default(), Notify::new());
         let shared = Arc::new_cyclic(|this| RecordingsInner {
             this: Weak::clone(this),

@@ -77,6 +77,9 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
         let left = upload.expires_at.since(log.log_time()).clamp(TICK, PAUSE_MAX);
         pause = Some(left.min(pause.unwrap_or(left)));
     }
+    if leftovers.is_empty() || !service.blobs.stamp_folder().await.map_err(from_tus)? {
+        return Ok(pause);
+    }
     for asset in leftovers.iter().filter(|name| name.starts_with("AS_")) {
         let writer = service.uploads.take_over(asset).await.map_err(from_tus)?;
         service.arrivals.lock().remove(asset);

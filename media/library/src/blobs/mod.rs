@@ -130,6 +130,14 @@ impl Blobs {
         self.0.volume().uploads_folder()
     }
 
+    /// Whether this cluster may delete what its rows do not know in the folder.
+    ///
+    /// # Errors
+    /// The disk fails, or the log does not answer.
+    pub async fn stamp_folder(&self) -> io::Result<bool> {
+        self.0.volume().stamp_folder().await
+    }
+
     /// Whether the incomplete uploads at another node are to begin again elsewhere.
     #[must_use]
     pub fn has_lost_uploads(&self, node: NodeId) -> bool {

@@ -1,5 +1,6 @@
 //! Uploaded files: their links, their lists, and what holds them.
 
+mod copies;
 mod downloads;
 mod holders;
 mod links;

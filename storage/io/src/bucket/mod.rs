@@ -1,10 +1,11 @@
 //! S3 client for finished files.
 //!
 //! Codemap: `addressing` where requests name the bucket; `transport` their time limits; `listing`
-//! keys that are no paths.
+//! keys that are no paths; `stamp` which cluster may delete.
 
 mod addressing;
 mod listing;
+mod stamp;
 mod transport;
 
 use std::{ffi::OsString, fmt, io, ops::Range, sync::Arc, time::Duration};
@@ -21,7 +22,11 @@ use object_store::{
 use serde::{Deserialize, Serialize};
 
 use self::transport::Connector;
-pub use self::{addressing::Addressing, listing::ListingPage};
+pub use self::{
+    addressing::Addressing,
+    listing::ListingPage,
+    stamp::{ForeignBucket, OwnCluster, Ownership},
+};
 
 /// Bytes sent at once, at least.
 const PART_BYTES: usize = 8 * 1024 * 1024;
@@ -79,6 +84,8 @@ pub struct Bucket {
     /// Whether files may lie below a folder of the bucket's name. A client that names the bucket
     /// in the path, although the endpoint is the bucket's own host, stores them there.
     may_have_nested_keys: bool,
+    /// `None`: it holds no files of a cluster, and its stamp is not heeded.
+    cluster: Option<OwnCluster>,
 }
 
 /// What a bucket says of a file.
@@ -147,6 +154,7 @@ impl Bucket {
             folder: s3.folder.clone(),
             has_exact_keys: false,
             may_have_nested_keys: bucket_url.as_deref() == Some(endpoint.trim_end_matches('/')),
+            cluster: None,
         })
     }
 
@@ -308,8 +316,10 @@ impl Bucket {
     /// Deletes a file, if it is there.
     ///
     /// # Errors
-    /// The store does not answer.
+    /// The store does not answer, or as [`Self::check_deletable`].
     pub async fn delete(&self, name: &str) -> io::Result<()> {
+        self.check_deletable().await?;
+
         match self.objects.delete(&self.key(name)).await {
             // Stores differ in what they answer for a key that they do not have.
             Ok(()) | Err(object_store::Error::NotFound { .. }) => {}

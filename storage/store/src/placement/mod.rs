@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use proto::id::NodeId;
 use state_machine::{blobs::Place, objects::Object};
 
+use crate::regions::RegionMap;
+
 /// The cluster as one node sees it, for one collection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ClusterView {
@@ -20,6 +22,8 @@ pub(crate) struct ClusterView {
     pub(crate) absent: BTreeSet<NodeId>,
     /// Members that are being removed.
     pub(crate) leaving: BTreeSet<NodeId>,
+    /// The regions that are known, also of nodes that are down.
+    pub(crate) regions: RegionMap,
 }
 
 /// What a node does about an object.
@@ -33,6 +37,8 @@ pub(crate) enum Repair {
     Adopt,
     /// There are enough copies, and it takes removed and leaving nodes off the row.
     Relist,
+    /// Its copy shares a region with another, and moves to a region that has none.
+    Relocate,
     /// It has a copy that is not needed.
     Discard,
     /// It has a copy of what belongs in the bucket.
@@ -90,12 +96,66 @@ impl ClusterView {
         object.nodes().iter().copied().filter(is_replaced).collect()
     }
 
-    /// The other members in reach that may take a copy. All nodes order them alike for one `seed`,
-    /// so that two holders choose the same one.
+    /// The other members in reach that may take a copy, those in regions without one first. All
+    /// nodes order them alike for one `seed`, so that two holders choose the same one.
     pub(crate) fn targets(&self, seed: u8, except: &[NodeId]) -> Vec<NodeId> {
         let reachable = self.reachable.iter().copied();
         let eligible = reachable.filter(|node| self.stays(*node) && !except.contains(node));
-        storage_peers::others(eligible, self.own, seed)
+        let mut targets = storage_peers::others(eligible, self.own, seed);
+        self.prefer_other_regions(&mut targets, &[except, &[self.own]].concat());
+        targets
+    }
+
+    /// Orders `targets` by the copies that their regions have among the `listed` nodes. One whose
+    /// region is not known comes after the regions that have none.
+    pub(crate) fn prefer_other_regions(&self, targets: &mut [NodeId], listed: &[NodeId]) {
+        let holders: BTreeSet<NodeId> =
+            listed.iter().copied().filter(|node| self.counts(*node)).collect();
+        targets.sort_by_key(|target| {
+            let region = self.regions.get(target);
+            let is_there = |node: &&NodeId| region.is_some() && self.regions.get(node) == region;
+            (holders.iter().filter(is_there).count(), region.is_none())
+        });
+    }
+
+    /// Whether these nodes are in fewer regions than the copies of an object could be. A node whose
+    /// region is not known is taken to be alone in it, so that no copy moves on a guess.
+    pub(crate) fn shares_a_region(&self, listed: &[NodeId]) -> bool {
+        let is_elsewhere = |node: &NodeId| self.stays(*node) && self.adds_a_region(*node, listed);
+        let regions = listed.len() - self.duplicates(listed).count();
+        regions < listed.len().min(self.wanted()) && self.members.iter().any(is_elsewhere)
+    }
+
+    /// The nodes that this node's copy may move to. None while a holder is out of reach: its region
+    /// may have changed, and its copy is about to be replaced anyway.
+    pub(crate) fn relocation_targets(&self, object: &Object) -> Vec<NodeId> {
+        let holders = self.holders(object);
+        if !holders.iter().all(|holder| self.reachable.contains(holder)) {
+            return Vec::new();
+        }
+
+        let mut targets = self.targets(object.id.shard(), object.nodes());
+        targets.retain(|target| self.adds_a_region(*target, &holders));
+        targets
+    }
+
+    fn adds_a_region(&self, node: NodeId, holders: &[NodeId]) -> bool {
+        let region = self.regions.get(&node);
+        region.is_some() && holders.iter().all(|holder| self.regions.get(holder) != region)
+    }
+
+    /// The nodes whose region is that of an earlier one.
+    fn duplicates(&self, nodes: &[NodeId]) -> impl Iterator<Item = NodeId> {
+        let mut seen = BTreeSet::new();
+        let is_duplicate =
+            move |node: &NodeId| self.regions.get(node).is_some_and(|region| !seen.insert(region));
+        nodes.iter().copied().filter(is_duplicate)
+    }
+
+    /// Only one holder moves its copy at a time, and every move gains a region, so moves end.
+    fn is_to_relocate(&self, object: &Object) -> bool {
+        let holders = self.holders(object);
+        self.duplicates(&holders).last() == Some(self.own) && self.shares_a_region(&holders)
     }
 
     /// The other nodes to ask for an object: the listed ones first. After a restore or a removal,
@@ -127,7 +187,10 @@ impl ClusterView {
             (true, true) => {
                 let has_leaving = object.nodes().iter().any(|node| self.leaving.contains(node));
                 let is_handed_over = has_leaving && self.has_enough(object.nodes());
-                (is_handed_over || members_listed < object.nodes().len()).then_some(Repair::Relist)
+                if is_handed_over || members_listed < object.nodes().len() {
+                    return Some(Repair::Relist);
+                }
+                self.is_to_relocate(object).then_some(Repair::Relocate)
             }
             // A leaving node keeps what it has handed over, in case the removal is given up.
             (false, true) if !self.stays(self.own) => (holders == 0).then_some(Repair::Adopt),

@@ -16,7 +16,15 @@ fn view() -> ClusterView {
         reachable: nodes(&[1, 2, 3, 4]),
         absent: BTreeSet::new(),
         leaving: BTreeSet::new(),
+        regions: RegionMap::default(),
     }
+}
+
+/// The members are in the regions that the letters name; `?` is not known.
+fn in_regions(letters: &str) -> ClusterView {
+    let regions = (1..).map(NodeId).zip(letters.chars()).filter(|(_, letter)| *letter != '?');
+    let regions = regions.map(|(node, letter)| (node, letter.to_string())).collect();
+    ClusterView { regions: RegionMap::new(regions), ..view() }
 }
 
 fn object(listed: &[u16]) -> Object {
@@ -119,4 +127,59 @@ fn two_holders_choose_the_same_target() {
     for seed in 0..4 {
         assert_eq!(view().targets(seed, &listed), other.targets(seed, &listed));
     }
+}
+
+#[test]
+fn a_copy_goes_to_another_region_then_to_an_unknown_one_and_last_to_the_same() {
+    for seed in 0..4 {
+        assert_eq!(in_regions("aa?b").targets(seed, &[]), nodes::<Vec<_>>(&[4, 3, 2]));
+    }
+}
+
+#[test]
+fn the_region_of_a_leaving_or_absent_holder_is_free_for_its_replacement() {
+    let listed: Vec<NodeId> = nodes(&[1, 3]);
+    let leaving = ClusterView { leaving: nodes(&[3]), ..in_regions("aabb") };
+    let absent =
+        ClusterView { absent: nodes(&[3]), reachable: nodes(&[1, 2, 4]), ..in_regions("aabb") };
+
+    for seed in 0..2 {
+        assert_eq!(leaving.targets(seed, &listed), nodes::<Vec<_>>(&[4, 2]));
+        assert_eq!(absent.targets(seed, &listed), nodes::<Vec<_>>(&[4, 2]));
+    }
+}
+
+#[test]
+fn the_later_of_two_copies_in_one_region_moves_if_another_region_is_known() {
+    for (regions, listed, expected) in [
+        ("aabb", &[2, 1][..], Some(Repair::Relocate)),
+        ("aabb", &[1, 2], None),
+        ("aabb", &[3, 1], None),
+        ("aabc", &[2, 3, 1], None),
+        ("aaaa", &[2, 1], None),
+        ("aa??", &[2, 1], None),
+        ("a?bb", &[2, 1], None),
+    ] {
+        assert_eq!(
+            in_regions(regions).plan(&object(listed), true),
+            expected,
+            "{regions} {listed:?}"
+        );
+    }
+    assert_eq!(in_regions("aaab").relocation_targets(&object(&[2, 1])), [NodeId(4)]);
+}
+
+#[test]
+fn while_the_other_region_is_down_copies_are_counted_but_stay() {
+    let down = ClusterView { reachable: nodes(&[1, 2, 3]), ..in_regions("aaab") };
+    assert!(down.shares_a_region(&nodes::<Vec<_>>(&[2, 1])));
+    assert_eq!(down.relocation_targets(&object(&[2, 1])), []);
+    assert_eq!(down.plan(&object(&[4, 1]), true), None);
+}
+
+#[test]
+fn three_copies_in_two_regions_are_where_they_belong() {
+    let view = ClusterView { copies: 3, ..in_regions("aabb") };
+    assert!(!view.shares_a_region(&nodes::<Vec<_>>(&[2, 3, 1])));
+    assert_eq!(view.plan(&object(&[2, 3, 1]), true), None);
 }

@@ -19,7 +19,7 @@ use state_machine::{
 };
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};
-use crate::{Store, Volume, census, placement::Repair};
+use crate::{Store, Volume, census, placement::Repair, regions, stamps};
 
 /// How soon a reason for work is noticed.
 const TICK: Duration = Duration::from_secs(1);
@@ -48,6 +48,8 @@ pub(crate) fn start(store: &Store) {
     }
     spawn(store, scrub::run(store.clone()));
     spawn(store, census::publish(store.clone()));
+    spawn(store, regions::learn(store.clone()));
+    spawn(store, stamps::run(store.clone()));
 
     // Requests need it until the node stops.
     tokio::spawn(async move { node.presence.follow(&node.mesh).await });
@@ -92,7 +94,8 @@ async fn follow<D: Domain>(
     }
 }
 
-/// A new object may have too few copies, or one on a node that was removed while it was written.
+/// A new object may have too few copies, two in one region, or one on a node that was removed while
+/// it was written.
 async fn check_new(volume: &Volume, id: &ObjectId) {
     let Ok(Record::Stored(object)) = volume.record(id).await else { return };
     let view = volume.view();
@@ -100,7 +103,7 @@ async fn check_new(volume: &Volume, id: &ObjectId) {
         Some(Repair::Spread) if view.targets(id.shard(), object.nodes()).is_empty() => {
             volume.agenda.wait_for_nodes();
         }
-        Some(Repair::Spread | Repair::Relist) => volume.agenda.suspect(id),
+        Some(Repair::Spread | Repair::Relist | Repair::Relocate) => volume.agenda.suspect(id),
         _ => {}
     }
 }

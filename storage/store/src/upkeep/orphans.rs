@@ -1,7 +1,7 @@
 //! Bytes without a row.
 //!
 //! Those of an object that is known to be deleted go at once. Others may mean that the node runs on
-//! an old backup or the wrong log, so they are set aside, and come back if their rows do.
+//! an old backup, so they are set aside, and come back if their rows do.
 
 use std::{
     io,
@@ -43,6 +43,11 @@ pub(super) async fn sweep(volume: &Volume) -> io::Result<()> {
             } else {
                 set_aside(volume, &id).await?;
                 orphans += 1;
+            }
+        }
+        for (id, _) in without_row(volume, volume.folder.sums_of_shard(shard)).await? {
+            for variant in id.collection().variants() {
+                disk::remove(&volume.folder.sums(&id.part(*variant))).await?;
             }
         }
     }

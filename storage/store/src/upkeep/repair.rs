@@ -10,7 +10,8 @@ use state_machine::{
 };
 
 use crate::{
-    Operation, PAGE_ROWS, Volume, peers,
+    Operation, PAGE_ROWS, Volume,
+    peers::{self, Urgency},
     placement::{ClusterView, Repair},
 };
 
@@ -67,6 +68,7 @@ async fn step(volume: &Arc<Volume>, id: &ObjectId) -> io::Result<Option<Outcome>
             let holder = view.holders(&object).first().copied().unwrap_or(view.own);
             list_copy(volume, &view, &object, holder).await.map(|()| None)
         }
+        Some(Repair::Relocate) => relocate(volume, &view, &object).await,
         Some(Repair::Discard) => discard(volume, &view, &object).await.map(Some),
         Some(Repair::MoveToBucket) => move_to_bucket(volume, &object).await.map(Some),
         Some(Repair::Search) if volume.node.log.level() < Level::STORE => Ok(Some(Outcome::Done)),
@@ -104,13 +106,36 @@ async fn spread(
         return Ok(Some(Outcome::Done));
     }
 
-    let target = peers::copy(volume, &mut targets, &object.id, &object.parts).await?;
+    let target =
+        peers::copy(volume, &mut targets, &object.id, &object.parts, Urgency::Repair).await?;
     // The copy may have taken long, and another holder may have changed the row.
     let Record::Stored(object) = volume.record(&object.id).await.map_err(io::Error::other)? else {
         return Ok(Some(Outcome::Done));
     };
     if !object.nodes().contains(&target) || object.is_lost {
         list_copy(volume, &volume.view(), &object, target).await?;
+    }
+    Ok(None)
+}
+
+/// Lists a copy in another region in place of this node's, which is then a spare one.
+async fn relocate(
+    volume: &Arc<Volume>,
+    view: &ClusterView,
+    object: &Object,
+) -> io::Result<Option<Outcome>> {
+    let mut targets = view.relocation_targets(object);
+    if targets.is_empty() {
+        volume.agenda.wait_for_nodes();
+        return Ok(Some(Outcome::Done));
+    }
+    let target =
+        peers::copy(volume, &mut targets, &object.id, &object.parts, Urgency::Repair).await?;
+
+    // The copy may have taken long. With another row, or a target that leaves, it is planned anew.
+    let is_unchanged = volume.record(&object.id).await == Ok(Record::Stored(object.clone()));
+    if is_unchanged && volume.view().stays(target) {
+        submit_copied(volume, &object.id, target, vec![view.own]).await?;
     }
     Ok(None)
 }
@@ -133,12 +158,21 @@ async fn list_copy(
         verify_holders(volume, view, object).await?;
     }
 
-    let listed = match object.id.file() {
+    submit_copied(volume, &object.id, to, lost).await
+}
+
+async fn submit_copied(
+    volume: &Volume,
+    id: &ObjectId,
+    to: NodeId,
+    lost: Vec<NodeId>,
+) -> io::Result<()> {
+    let listed = match id.file() {
         Some(file) => {
             volume.submit::<files::Files>(&files::Command::Copied { file, to, lost }).await
         }
         None => {
-            let copied = blobs::Command::Copied { id: object.id.to_string(), to, lost };
+            let copied = blobs::Command::Copied { id: id.to_string(), to, lost };
             volume.submit::<blobs::Blobs>(&copied).await
         }
     };
@@ -156,7 +190,8 @@ async fn verify_holders(
         if holder == view.own {
             volume.take_copy(object).await?;
         } else {
-            peers::copy(volume, &mut vec![holder], &object.id, &object.parts).await?;
+            peers::copy(volume, &mut vec![holder], &object.id, &object.parts, Urgency::Repair)
+                .await?;
         }
     }
     Ok(())
@@ -179,7 +214,7 @@ async fn discard(volume: &Arc<Volume>, view: &ClusterView, object: &Object) -> i
         return Ok(Outcome::Later);
     }
 
-    volume.folder.remove(&object.id).await?;
+    volume.remove_unless_foreign(&object.id).await?;
     volume.agenda.forget_spare(&object.id);
     Ok(Outcome::Done)
 }
@@ -197,7 +232,7 @@ async fn move_to_bucket(volume: &Volume, object: &Object) -> io::Result<Outcome>
         }
     }
     volume.agenda.set_in_bucket(&object.id, true);
-    volume.folder.remove(&object.id).await.map(|()| Outcome::Done)
+    volume.remove_unless_foreign(&object.id).await.map(|()| Outcome::Done)
 }
 
 /// Records that objects are lost, with the assets that need them.

@@ -1,18 +1,15 @@
-//! Checking this node's copies against their checksums. A damaged one is set aside, and replaced
-//! like a missing one.
+//! Checking all of this node's copies against their checksums, slowly, every few days.
 
-use std::{io, os::unix::fs::MetadataExt as _, path::Path, time::Duration};
+use std::{io, path::Path, time::Duration};
 
-use futures_util::TryStreamExt as _;
 use parking_lot::Mutex;
 use proto::{error::NodeError, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state_machine::objects::{self, Collection, Object, ObjectId, Part, Record};
-use storage_io::disk;
+use state_machine::objects::{self, Collection, Object, ObjectId, Record};
 use tokio::{
-    fs::{self, File},
+    fs,
     sync::Notify,
-    time::{Instant, sleep, timeout},
+    time::{Instant, timeout},
 };
 
 use crate::{Operation, PAGE_ROWS, Store, Volume};
@@ -23,10 +20,6 @@ const POSITION_FILE: &str = "scrub.json";
 const SAVE_EVERY: Duration = Duration::from_mins(1);
 /// How often the clock is compared with the time of the last scrub.
 const LOOK_EVERY: Duration = Duration::from_mins(10);
-/// Shorter pauses are saved up, because timers count milliseconds.
-const PAUSE_MIN: Duration = Duration::from_millis(10);
-/// Linux's error for a sector that cannot be read.
-const EIO: i32 = 5;
 
 /// How far this node's scrub is.
 #[derive(Default)]
@@ -49,6 +42,9 @@ struct Position {
     finished_at: Option<LogTime>,
     /// The last object that the current one has checked.
     after: Option<ObjectId>,
+    /// Whether the last scrub has made the sums of blocks, which those of 0.3.0 did not.
+    #[serde(default)]
+    has_made_sums: bool,
 }
 
 impl ScrubProgress {
@@ -75,7 +71,7 @@ impl ScrubProgress {
             state.is_running = true;
         }
 
-        let finished_at = state.position.finished_at;
+        let finished_at = state.position.finished_at.filter(|_| state.position.has_made_sums);
         let is_due = every.is_some_and(|every| finished_at.is_none_or(|at| at + every <= now));
         state.is_running |= is_due || state.position.after.is_some();
         state.is_running
@@ -113,7 +109,8 @@ pub(super) async fn run(store: Store) {
         }
         {
             let mut state = progress.state.lock();
-            state.position = Position { finished_at: Some(store.0.node.log.now()), after: None };
+            let finished_at = Some(store.0.node.log.now());
+            state.position = Position { finished_at, after: None, has_made_sums: true };
             state.is_running = false;
         }
         progress.save(&path).await;
@@ -201,74 +198,4 @@ impl Volume {
             self.agenda.set_in_bucket(&object.id, !is_lost);
         }
     }
-
-    /// Says whether this node has a sound copy of every part of an object.
-    pub(super) async fn verify_object(&self, object: &Object, bytes_per_s: u64) -> bool {
-        let mut is_sound = true;
-        for part in &object.parts {
-            is_sound &= self.verify(&object.id, part, bytes_per_s).await.unwrap_or_else(|error| {
-                self.record_failure(&object.id, Operation::Verify, &error);
-                false
-            });
-        }
-        is_sound
-    }
-
-    /// Says whether this node has a sound copy of a part. A damaged one is set aside.
-    ///
-    /// # Errors
-    /// The copy cannot be judged, as when the process has too many open files.
-    pub(crate) async fn verify(
-        &self,
-        id: &ObjectId,
-        part: &Part,
-        bytes_per_s: u64,
-    ) -> io::Result<bool> {
-        let name = id.part(part.variant);
-        let copy = match File::open(self.folder.copy(&name)).await {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
-            copy => copy?,
-        };
-
-        let inode = copy.metadata().await?.ino();
-        let damage = match paced_sha256(copy, bytes_per_s).await {
-            Ok(sha256) if sha256 == part.sha256 => return Ok(true),
-            Ok(_) => "this node's copy has a wrong checksum",
-            Err(error) if error.raw_os_error() == Some(EIO) => "this node's copy cannot be read",
-            Err(error) => return Err(error),
-        };
-
-        // A scrub reads slowly, and a sound copy may have replaced this one meanwhile.
-        if !fs::metadata(self.folder.copy(&name)).await.is_ok_and(|file| file.ino() == inode) {
-            return Ok(false);
-        }
-
-        metrics::counter!("stoa_storage_damaged_copies_total").increment(1);
-        self.record_failure(id, Operation::Verify, &damage);
-        self.folder.quarantine(&name).await.map(|()| false)
-    }
-}
-
-async fn paced_sha256(copy: File, bytes_per_s: u64) -> io::Result<[u8; 32]> {
-    let mut owed = Duration::ZERO;
-    let pieces = disk::read(copy, 0..u64::MAX).await?.and_then(|piece| {
-        let bytes = piece.len() as u64;
-        metrics::counter!("stoa_storage_verified_bytes_total").increment(bytes);
-
-        owed += Duration::from_micros(bytes * 1_000_000 / bytes_per_s);
-        let pause = (owed >= PAUSE_MIN).then(|| std::mem::take(&mut owed));
-        async move {
-            if let Some(pause) = pause {
-                sleep(pause).await;
-            }
-            Ok(piece)
-        }
-    });
-
-    let sha256 = disk::digest(pieces).await;
-    // Small files would otherwise be read without any pause.
-    if !owed.is_zero() {
-        sleep(owed).await;
-    }
-    sha256
 }

@@ -86,9 +86,16 @@ pub(super) async fn run(volume: &Arc<Volume>) {
 
 /// Says whether nothing is left to do.
 async fn sweep(volume: &Arc<Volume>, circumstances: &Circumstances) -> io::Result<bool> {
+    // Its rows may be wrong, or its writes would hang.
+    if let Some(reason) = volume.reason_to_stand_aside() {
+        return Err(io::Error::other(reason));
+    }
+
     volume.node.log.linearizable().await.map_err(io::Error::other)?;
     volume.agenda.on_sweep();
-    orphans::sweep(volume).await?;
+    if volume.stamp_folder().await? {
+        orphans::sweep(volume).await?;
+    }
 
     let planned = compare(volume, &circumstances.view).await?;
     let with = |wanted: Repair| -> BTreeSet<ObjectId> {
@@ -112,14 +119,14 @@ async fn sweep(volume: &Arc<Volume>, circumstances: &Circumstances) -> io::Resul
     Ok(is_done)
 }
 
-/// The objects that need something of this node. Spare copies come last, and give way to more
-/// urgent work when the list is full. What cannot be done now is left out: it would fill the list
-/// of every sweep.
+/// The objects that need something of this node. Spare copies and moves between regions come last,
+/// and give way to more urgent work when the list is full. What cannot be done now is left out: it
+/// would fill the list of every sweep.
 async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectId, Repair)>> {
     let collection = volume.collection;
     let records_losses = volume.node.log.level() >= Level::STORE;
     let mut urgent = Vec::new();
-    let mut spares = Vec::new();
+    let mut unhurried = Vec::new();
     let mut after = None;
 
     loop {
@@ -135,10 +142,15 @@ async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectI
                 Some(Repair::Spread) if view.targets(0, object.nodes()).is_empty() => {
                     volume.agenda.wait_for_nodes();
                 }
+                Some(Repair::Relocate) if view.relocation_targets(&object).is_empty() => {
+                    volume.agenda.wait_for_nodes();
+                }
                 Some(Repair::Search) if !records_losses => {}
                 Some(Repair::MoveToBucket) if volume.bucket().is_none() => {}
-                Some(Repair::Discard) if spares.len() >= REPAIRS_MAX => {}
-                Some(Repair::Discard) => spares.push((object.id, Repair::Discard)),
+                Some(Repair::Discard | Repair::Relocate) if unhurried.len() >= REPAIRS_MAX => {}
+                Some(repair @ (Repair::Discard | Repair::Relocate)) => {
+                    unhurried.push((object.id, repair));
+                }
                 Some(repair) => urgent.push((object.id, repair)),
                 None => {}
             }
@@ -146,7 +158,7 @@ async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectI
 
         after = page.next;
         if after.is_none() || urgent.len() >= REPAIRS_MAX {
-            urgent.append(&mut spares);
+            urgent.append(&mut unhurried);
             return Ok(urgent);
         }
     }

@@ -8,6 +8,7 @@ use state_machine::{
     blobs, files,
     objects::{self, Collection, ObjectId},
 };
+use storage_io::Ownership;
 use tokio::time::sleep;
 
 use super::TICK;
@@ -33,6 +34,13 @@ async fn purge(volume: &Volume) -> Result<Duration, NodeError> {
     let trash = trash.await?;
     if trash.is_empty() {
         return Ok(TICK);
+    }
+
+    // The status tells of another cluster's stamp. The trash is kept for a take-over.
+    if let Some(bucket) = volume.bucket()
+        && matches!(bucket.ownership().await, Ok(Ownership::Foreign(_)))
+    {
+        return Ok(PURGE_AGAIN_AFTER);
     }
 
     let remove = |id: ObjectId| async move { volume.remove_from_bucket(&id).await.then_some(id) };

@@ -42,10 +42,10 @@ export class Store {
     return fetch(location.replace("s3:/", this.url), { headers: { authorization } });
   }
 
-  /** The names of everything in a bucket. */
+  /** The names of everything in a bucket but the stamps of clusters. */
   async names(bucket = BUCKET) {
     const listed = await (await fetch(`${this.url}/${bucket}?list-type=2`)).text();
-    return [...listed.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name);
+    return [...listed.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name).filter((name) => !name.endsWith(".stoa-cluster"));
   }
 
   async close() {

@@ -98,6 +98,9 @@ impl Recovery<'_> {
             log.linearizable().await.map_err(io_error)?;
             part = read().await?;
         }
+        if part.is_none() && !self.catalog.blobs.volume().stamp_folder().await? {
+            return Ok(());
+        }
 
         let Some(part) = part.filter(|part| part.state != PartState::Closed) else {
             return mirrors.remove(id).await;

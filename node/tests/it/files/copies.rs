@@ -1,0 +1,160 @@
+//! The copies of files: in which regions they lie, and what is served when one is damaged.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use serde_json::{Value, json};
+
+use super::{File, start, upload};
+use crate::harness::{Node, simulate, until};
+
+/// A file of this size has sums of its blocks.
+const LARGE_BYTES: u32 = 900_000;
+const DAMAGED_COPIES: &str = "stoa_storage_damaged_copies_total";
+
+fn config(cache_bytes: u64) -> Value {
+    json!({ "files": { "cache_bytes": cache_bytes, "limits": { "reserve_bytes": 1_000_000 } } })
+}
+
+fn content(bytes: u32) -> Vec<u8> {
+    (0..bytes / 4).flat_map(u32::to_be_bytes).collect()
+}
+
+/// Where a node has a file's copy, in the folder `stored`, or its sums.
+fn path(node: &Node, folder: &str, file: &File) -> PathBuf {
+    node.data().join("files").join(folder).join(&file.id[..2]).join(&file.id)
+}
+
+fn change(path: &Path, change: fn(&mut Vec<u8>)) {
+    let mut bytes = fs::read(path).unwrap();
+    change(&mut bytes);
+    fs::write(path, bytes).unwrap();
+}
+
+fn flip_a_bit(path: &Path) {
+    change(path, |bytes| *bytes.last_mut().unwrap() ^= 1);
+}
+
+async fn until_sound(copy: &Path, bytes: &[u8]) {
+    until("a sound copy", async || fs::read(copy).ok().filter(|found| found == bytes)).await;
+}
+
+async fn sharing_a_region(node: &Node) -> Value {
+    node.operator().get("/v1/storage").ok().await["collections"][0]["sharingARegion"].clone()
+}
+
+#[test]
+fn whatever_befalls_a_copy_every_node_serves_the_right_bytes_and_the_copy_is_replaced() {
+    simulate(async |world| {
+        let nodes = world.cluster(config(0)).await;
+        let mishaps: [fn(&Path); 4] = [
+            flip_a_bit,
+            |copy| change(copy, |bytes| bytes.truncate(100)),
+            |copy| change(copy, |bytes| bytes.reverse()),
+            |copy| fs::remove_file(copy).unwrap(),
+        ];
+
+        for bytes in [content(1_000), content(LARGE_BYTES)] {
+            let file = upload(&nodes[0].backend(), "file", &bytes).await;
+            let mut copies =
+                nodes.iter().map(|node| path(node, "stored", &file)).collect::<Vec<_>>();
+            copies.retain(|copy| copy.exists());
+            assert_eq!(copies.len(), 2);
+
+            let each_copy = |mishap| copies.iter().map(move |copy| (mishap, copy));
+            for (mishap, copy) in mishaps.into_iter().flat_map(each_copy) {
+                mishap(copy);
+                for node in nodes.iter().rev() {
+                    let end = node.anonymous().get(&file.url).header("range", "bytes=-10").await;
+                    assert_eq!(end.body, bytes[bytes.len() - 10..]);
+                    assert!(node.anonymous().get(&file.url).await.body == bytes);
+                }
+                until_sound(copy, &bytes).await;
+            }
+        }
+        assert_eq!(nodes[0].metric(DAMAGED_COPIES, &[]).await, 12);
+    });
+}
+
+#[test]
+fn a_damaged_file_in_the_cache_is_not_served() {
+    simulate(async |world| {
+        let nodes = world.cluster(config(10_000_000)).await;
+        let bytes = content(LARGE_BYTES);
+        let file = upload(&nodes[0].backend(), "file", &bytes).await;
+        let reader = nodes.iter().find(|node| !path(node, "stored", &file).exists()).unwrap();
+        let cached = reader.data().join("files/scratch/cache").join(&file.id);
+
+        reader.anonymous().get(&file.url).await;
+        flip_a_bit(&cached);
+        for _ in 0..2 {
+            assert!(reader.anonymous().get(&file.url).await.body == bytes);
+        }
+        until_sound(&cached, &bytes).await;
+    });
+}
+
+#[test]
+fn missing_or_damaged_sums_are_made_again_and_then_a_range_needs_no_whole_check() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let bytes = content(LARGE_BYTES);
+        let file = upload(&node.backend(), "file", &bytes).await;
+        let sums = path(&node, "sums", &file);
+        let right = until("the sums", async || fs::read(&sums).ok()).await;
+        let end = async || node.anonymous().get(&file.url).header("range", "bytes=-10").await.body;
+
+        let mishaps: [fn(&Path); 2] = [flip_a_bit, |sums| fs::remove_file(sums).unwrap()];
+        for mishap in mishaps {
+            mishap(&sums);
+            assert_eq!(end().await, bytes[bytes.len() - 10..]);
+            until_sound(&sums, &right).await;
+        }
+
+        let verified = async || node.metric("stoa_storage_verified_bytes_total", &[]).await;
+        let before = verified().await;
+        end().await;
+        assert_eq!(verified().await, before);
+
+        flip_a_bit(&path(&node, "stored", &file));
+        let status =
+            async || node.anonymous().get(&file.url).header("range", "bytes=-1").await.status;
+        assert_eq!(status().await, 503);
+        until("the file to be lost", async || (status().await == 410).then_some(())).await;
+    });
+}
+
+#[test]
+fn copies_move_to_another_region_when_there_is_one_and_new_ones_go_there() {
+    simulate(async |world| {
+        let nodes = world.cluster(config(0)).await;
+        let [first, second, far] = &nodes;
+        let place = async |node: &Node, region: &str| {
+            let mut config = config(0);
+            config["cluster"] = json!({ "region": region });
+            node.write_config(config);
+            node.restart().await;
+        };
+        place(first, "near").await;
+        place(second, "near").await;
+        place(far, "far").await;
+
+        far.stop().await;
+        let early = upload(&first.backend(), "early", b"early").await;
+        assert_eq!(sharing_a_region(first).await, 1);
+
+        far.restart().await;
+        until("the move", async || (sharing_a_region(first).await == 0).then_some(())).await;
+        assert!(path(far, "stored", &early).exists());
+
+        for _ in 0..8 {
+            let file = upload(&second.backend(), "new", b"new").await;
+            assert_eq!(
+                [first, far].map(|node| path(node, "stored", &file).exists()),
+                [false, true]
+            );
+        }
+    });
+}

@@ -1,0 +1,266 @@
+//! Which cluster may delete in this node's folders and in the buckets.
+//!
+//! Both carry the id of the first cluster that used them. Another one reads and writes there, but
+//! deletes nothing until the operator has it take them over: its rows say nothing of what the first
+//! still needs.
+
+use std::{collections::BTreeSet, io, time::Duration};
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use proto::{
+    backoff::Backoff,
+    cluster::{ClusterId, ClusterIdentity},
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+    level::Level,
+};
+use serde::{Deserialize, Serialize};
+use state_machine::objects::{self, ObjectId, Record};
+use storage_io::{Bucket, Ownership};
+use tokio::{
+    fs,
+    time::{Instant, sleep, timeout},
+};
+
+use crate::{Store, Volume, peers::StoreRequest, stems_in};
+
+/// The pause after a stamp could not be written.
+const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_hours(1));
+/// The copies by which a folder without a stamp is judged.
+const SAMPLE_MAX: usize = 256;
+/// How long the status trusts that a bucket is this cluster's.
+const TRUSTED_FOR: Duration = Duration::from_secs(10);
+/// The time that the status gives a bucket.
+const STAMP_WITHIN: Duration = Duration::from_secs(2);
+
+/// What a take-over has stamped.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct TakenOver {
+    /// The locations of the buckets' folders.
+    pub buckets: Vec<String>,
+    /// The members whose folders are all this cluster's now.
+    pub nodes: Vec<u16>,
+    /// The members that did not answer, or could not write a stamp.
+    pub failed_nodes: Vec<u16>,
+}
+
+/// A bucket with files of this cluster, and what its stamp said last.
+pub(crate) struct StampedBucket {
+    bucket: Bucket,
+    trusted_until: Mutex<Option<Instant>>,
+    warning: Mutex<Option<String>>,
+}
+
+impl StampedBucket {
+    /// One for each folder, which several collections may share.
+    pub(crate) fn all(buckets: impl Iterator<Item = Bucket>) -> Vec<Self> {
+        let mut locations = BTreeSet::new();
+        let distinct = buckets.filter(|bucket| locations.insert(bucket.location("")));
+        let unread =
+            |bucket| Self { bucket, trusted_until: Mutex::default(), warning: Mutex::default() };
+        distinct.map(unread).collect()
+    }
+
+    /// A bucket that does not answer keeps the warning that it had.
+    async fn warning(&self) -> Option<String> {
+        let now = Instant::now();
+        let is_trusted = self.trusted_until.lock().is_some_and(|until| now < until);
+        if !is_trusted || self.warning.lock().is_some() {
+            *self.trusted_until.lock() = Some(now + TRUSTED_FOR);
+            let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp()).await;
+        }
+        self.warning.lock().clone()
+    }
+
+    async fn read_stamp(&self) -> io::Result<()> {
+        let ownership = self.bucket.ownership().await?;
+        *self.warning.lock() = match &ownership {
+            Ownership::Foreign(foreign) => Some(format!("The stamp {foreign}.")),
+            Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => None,
+        };
+        if ownership == Ownership::Unstamped { self.bucket.stamp().await } else { Ok(()) }
+    }
+}
+
+/// Stamps folders and buckets as soon as the cluster has an id.
+pub(crate) async fn run(store: Store) {
+    let log = &store.0.node.log;
+    log.until_level(Level::RELEASE_0_4).await;
+    retry("the cluster's id is not known yet", || async {
+        log.cluster().map(drop).ok_or_else(|| io::ErrorKind::NotFound.into())
+    })
+    .await;
+
+    let folders = store.volumes().map(|volume| {
+        retry("a folder of files was not stamped", move || async move {
+            // A sweep that ran before the cluster had its id could not stamp a new folder.
+            volume.agenda.request_sweep();
+            volume.stamp_folder_if_it_exists().await.map(drop)
+        })
+    });
+    let buckets = store.0.buckets.iter().map(|stamped| {
+        retry("a bucket was not stamped with the cluster's id", move || stamped.bucket.stamp())
+    });
+    tokio::join!(join_all(folders), join_all(buckets));
+}
+
+async fn retry<F: Future<Output = io::Result<()>>>(failure: &str, attempt: impl Fn() -> F) {
+    for retries in 0.. {
+        let Err(error) = attempt().await else { return };
+        tracing::debug!(%error, "{failure}");
+        sleep(RETRIES.delay(retries)).await;
+    }
+}
+
+impl Store {
+    /// Stamps the buckets, and the folders of the `answering` nodes, with this cluster's id. The
+    /// cluster that had them deletes nothing there afterwards.
+    ///
+    /// # Errors
+    /// The cluster has no id or no leader, or a bucket refuses.
+    pub async fn take_over(&self, answering: &BTreeSet<NodeId>) -> Result<TakenOver, NodeError> {
+        let log = &self.0.node.log;
+        log.linearizable().await?;
+        if log.cluster().is_none() {
+            let message = format!(
+                "the cluster gets its id at feature level {}; run `stoa cluster level raise`",
+                Level::RELEASE_0_4
+            );
+            return Err(NodeError::new(ErrorCode::ClusterUnchanged, message));
+        }
+
+        let mut buckets = Vec::new();
+        for StampedBucket { bucket, .. } in &self.0.buckets {
+            let location = bucket.location("");
+            bucket.take_over().await.map_err(|error| {
+                let message = format!("{location} was not taken over: {error}");
+                NodeError::new(ErrorCode::StorageUnavailable, message)
+            })?;
+            buckets.push(location);
+        }
+
+        let reports = self.ask_all(answering, &StoreRequest::TakeOver).await;
+        let has_stamped = |node: &u16| {
+            reports.get(&NodeId(*node)).is_some_and(|report| report.foreign_folders.is_empty())
+        };
+        let (nodes, failed_nodes) = log.members().iter().map(|node| node.0).partition(has_stamped);
+        Ok(TakenOver { buckets, nodes, failed_nodes })
+    }
+
+    /// A sentence for each bucket that has another cluster's stamp.
+    pub(crate) async fn foreign_buckets(&self) -> Vec<String> {
+        let warnings = join_all(self.0.buckets.iter().map(StampedBucket::warning)).await;
+        warnings.into_iter().flatten().collect()
+    }
+}
+
+impl Volume {
+    /// Says whether this cluster may delete what its rows do not know in the folder. A folder
+    /// without a stamp gets one if its copies are this cluster's.
+    ///
+    /// # Errors
+    /// The disk fails, or the log does not answer.
+    pub async fn stamp_folder(&self) -> io::Result<bool> {
+        let stamp = self.read_stamp().await?;
+        let is_own = match (self.node.log.cluster(), stamp) {
+            (None, stamp) => stamp.is_none(),
+            (Some(own), Some(stamp)) if own.id == stamp => true,
+            (Some(own), stamp) => {
+                let may_stamp = self.may_stamp(&own, stamp).await?;
+                // A full disk must not keep the sweep from making room. The next one tries again.
+                if may_stamp && let Err(error) = self.write_stamp(own.id).await {
+                    tracing::warn!(folder = ?self.root(), %error, "a folder was not stamped");
+                }
+                may_stamp
+            }
+        };
+
+        let was_foreign = std::mem::replace(&mut *self.is_folder_foreign.lock(), !is_own);
+        if !is_own && !was_foreign {
+            let folder = self.root();
+            tracing::warn!(
+                ?folder,
+                "this folder is another cluster's, so nothing is deleted in it"
+            );
+        }
+        Ok(is_own)
+    }
+
+    /// Removes all that this node has of an object, unless the folder has another cluster's stamp.
+    pub(crate) async fn remove_unless_foreign(&self, id: &ObjectId) -> io::Result<()> {
+        let own = self.node.log.cluster().map(|own| own.id);
+        if self.read_stamp().await?.is_some_and(|stamp| Some(stamp) != own) {
+            *self.is_folder_foreign.lock() = true;
+            return Ok(());
+        }
+        self.folder.remove(id).await
+    }
+
+    /// Stamps the folder, if it exists. A failure shows in the node's report.
+    pub(crate) async fn take_folder_over(&self) {
+        let take_over = async {
+            if let Some(own) = self.node.log.cluster()
+                && !self.stamp_folder_if_it_exists().await?
+            {
+                self.write_stamp(own.id).await?;
+                *self.is_folder_foreign.lock() = false;
+                self.agenda.request_sweep();
+            }
+            io::Result::Ok(())
+        };
+        if let Err(error) = take_over.await {
+            tracing::warn!(folder = ?self.root(), %error, "a folder of files was not taken over");
+        }
+    }
+
+    async fn stamp_folder_if_it_exists(&self) -> io::Result<bool> {
+        if fs::try_exists(self.root()).await? { self.stamp_folder().await } else { Ok(true) }
+    }
+
+    async fn may_stamp(&self, own: &ClusterIdentity, stamp: Option<ClusterId>) -> io::Result<bool> {
+        match stamp {
+            // The node was restored in place. A configured folder may be that of a node that still
+            // runs, because a trial restore is often given the same configuration.
+            Some(stamp) => Ok(own.forked_from(stamp).is_some() && !self.is_folder_configured),
+            None => self.knows_most_copies().await,
+        }
+    }
+
+    /// Whether the rows know at least half of some of the folder's copies. A node that has lost its
+    /// log, and founded a new cluster, knows none.
+    async fn knows_most_copies(&self) -> io::Result<bool> {
+        let mut sample: Vec<ObjectId> = Vec::new();
+        for shard in 0..=u8::MAX {
+            sample.extend(stems_in::<ObjectId>(self.folder.shard(shard)).await?);
+            if sample.len() >= SAMPLE_MAX {
+                break;
+            }
+        }
+        sample.truncate(SAMPLE_MAX);
+        if sample.is_empty() {
+            return Ok(true);
+        }
+
+        self.node.log.linearizable().await.map_err(io::Error::other)?;
+        let judged = self.node.log.read(move |rows| {
+            let known = sample.iter().filter(|id| objects::record(rows, id) != Record::Unknown);
+            2 * known.count() >= sample.len()
+        });
+        judged.await.map_err(io::Error::other)
+    }
+
+    /// `None` also if it is damaged.
+    async fn read_stamp(&self) -> io::Result<Option<ClusterId>> {
+        match fs::read(self.folder.stamp()).await {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            stamp => Ok(String::from_utf8_lossy(&stamp?).trim().parse().ok()),
+        }
+    }
+
+    /// A stamp that a power cut takes is written again, so it is not synced.
+    async fn write_stamp(&self, id: ClusterId) -> io::Result<()> {
+        self.folder.replace(&self.folder.stamp(), format!("{id}\n").as_bytes()).await
+    }
+}
