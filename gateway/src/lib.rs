@@ -34,9 +34,10 @@
 //! and middleware; `api` shared handler state; [`livekit`] LiveKit signalling and the server API;
 //! `viewer_tokens` tokens of the viewers of streams; `request_id` failed requests in the log;
 //! `request_span` traces; `rest`, `whip` and `web` the other interfaces; `edge` the server of an
-//! edge.
+//! edge; `catch_up` which routes wait for the log.
 
 mod api;
+mod catch_up;
 pub mod config;
 mod edge;
 mod forward;

@@ -31,7 +31,7 @@ use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, GatewayState, listen, livekit,
+    Config, GatewayState, catch_up, listen, livekit,
     request_id::assign_request_id,
     rest, route_aliases, web,
     whip::{self, host::StreamHost},
@@ -132,6 +132,7 @@ impl Gateway {
             Some(operators) => operators.guard(routes),
             None => routes,
         };
+        let routes = catch_up::layer(routes, self.shared.log.clone());
         with_layers(routes, Arc::new(self.shared.clone()), &self.services.uploads)
     }
 

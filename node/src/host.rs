@@ -1,11 +1,13 @@
 //! What a node gets from around it: from its machine, or from a test that shares its process.
 
+use std::sync::Arc;
+
 use cluster_raft::{LinkConfig, Start, TimeSource};
-use mesh::MemoryNetwork;
+use mesh::Connect;
 use metrics_exporter_prometheus::PrometheusHandle;
 use platform_http::handoff::Handoff;
 
-use crate::{signals::StopSignals, telemetry};
+use crate::{failure::ExitDeadline, signals::StopSignals, telemetry};
 
 /// A simulated log's files are this large, because their whole size is taken from memory at once.
 const SIMULATED_SEGMENT_BYTES: usize = 1 << 20;
@@ -19,6 +21,7 @@ pub(crate) struct Host {
     pub(crate) recorder: PrometheusHandle,
     /// `None`: the links and the time are the machine's.
     pub(crate) simulation: Option<SimulatedCluster>,
+    pub(crate) exit_deadline: ExitDeadline,
 }
 
 impl Host {
@@ -32,6 +35,7 @@ impl Host {
             connections: Handoff::default(),
             recorder: telemetry::recorder()?.clone(),
             simulation: None,
+            exit_deadline: ExitDeadline::Enforced,
         })
     }
 }
@@ -40,7 +44,7 @@ impl Host {
 #[derive(Clone)]
 pub struct SimulatedCluster {
     /// Connects the nodes.
-    pub network: MemoryNetwork,
+    pub network: Arc<dyn Connect>,
     /// The time of all nodes.
     pub time: TimeSource,
     /// Whether this node founds the cluster or waits to be added.
@@ -50,7 +54,7 @@ pub struct SimulatedCluster {
 impl SimulatedCluster {
     /// Puts the log on the simulated links and time.
     pub(crate) fn adapt(&self, config: &mut cluster_raft::Config) {
-        config.link = LinkConfig::Memory(self.network.clone());
+        config.link = LinkConfig::Through(Arc::clone(&self.network));
         config.time = self.time;
         config.start = self.start;
         config.log.segment_bytes = SIMULATED_SEGMENT_BYTES;

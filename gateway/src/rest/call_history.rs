@@ -71,7 +71,6 @@ async fn list_calls(
     }
     let filter = CallFilter { room: own_room.or(room), identity };
 
-    api.log.try_catch_up().await;
     let read = api.log.read(move |rows| {
         (call_history::calls(rows, &filter, after, limit), call_history::settings(rows))
     });
@@ -145,7 +144,6 @@ async fn read_call<T: Send + 'static>(
     id: String,
     look: impl FnOnce(&dyn View, &Call) -> Option<T> + Send + 'static,
 ) -> Result<Json<T>, Error> {
-    api.log.try_catch_up().await;
     let found = api.log.read(move |rows| {
         let call = call_history::call(rows, &id)?;
         let is_permitted = own_room.is_none_or(|room| room == call.room);

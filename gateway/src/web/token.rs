@@ -56,7 +56,7 @@ pub(super) async fn issue(
     let token = if request.console {
         operator(expires_at)
     } else {
-        let is_host = !request.host_if_first || is_first(&shared, &request).await;
+        let is_host = !request.host_if_first || is_first(&shared, &request);
         participant(request, is_host, expires_at)?
     };
     let token = shared.config.keys.sign(None, &token).map_err(|error| {
@@ -80,8 +80,7 @@ fn operator(expires_at: u64) -> Token {
 }
 
 /// Whether nobody else is in the room, or in one of its breakout rooms.
-async fn is_first(shared: &GatewayState, request: &DemoTokenRequest) -> bool {
-    shared.log.try_catch_up().await;
+fn is_first(shared: &GatewayState, request: &DemoTokenRequest) -> bool {
     let state = shared.log.state();
     let room = RoomName::from(request.room.as_str());
     let door = state.doors.of(&room).cloned().unwrap_or_else(|| Door::new(room));

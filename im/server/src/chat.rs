@@ -430,13 +430,19 @@ impl Chat {
         }
     }
 
+    /// Waits until this node has what any node has acknowledged. Without a leader it does not.
+    pub(crate) async fn catch_up(&self) -> Result<(), Error> {
+        self.shared.log.catch_up_or_refuse().await?;
+        Ok(())
+    }
+
     /// Whether a user's token is still valid: login not ended, epoch current, account active, not
     /// issued before a revocation. Returns the account's epoch.
     pub(crate) async fn check_access(&self, user: &User) -> Result<u32, Error> {
         let mut access = self.access(user).await?;
         if !access.good {
             // Another node may have made the account or the login a moment ago.
-            self.shared.log.try_catch_up().await;
+            self.catch_up().await?;
             access = self.access(user).await?;
         }
 

@@ -5,8 +5,10 @@
 
 #![cfg(test)]
 
+mod backups;
 mod callbacks;
 mod chat;
+mod current_reads;
 mod files;
 mod harness;
 mod library;
@@ -17,3 +19,4 @@ mod rooms;
 mod simulation;
 mod sms;
 mod streams;
+mod upkeep;

@@ -2,8 +2,8 @@
 //! the state.
 //!
 //! It correlates outcomes with their submitters, keeps log order, refuses commands above the
-//! cluster's feature level, and submits what is due while this node leads. The [`Log`] below it
-//! finds the leader and resends what a deposed leader lost.
+//! cluster's feature level and new data on full disks, and submits what is due while this node
+//! leads. The [`Log`] below it finds the leader and resends what a deposed leader lost.
 //!
 //! ```
 //! use platform_log::LogClient;
@@ -38,6 +38,7 @@ mod tests;
 mod timers;
 
 pub use self::{
+    catch_up::Freshness,
     client::{LogClient, SubmitError, Submitted},
     dispatch::{Dispatcher, LogEvent},
     log::Log,

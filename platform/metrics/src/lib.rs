@@ -71,8 +71,9 @@ metrics! {
         Gauge process_resident_memory_bytes() "Resident memory."
         Gauge process_open_fds() "Open files and sockets."
         Gauge process_max_fds() "Limit of open files."
-        Gauge stoa_data_free_bytes() "Free disk space under the data folder; at 0 the node stops."
+        Gauge stoa_data_free_bytes() "Free disk space under the data folder."
         Gauge stoa_data_size_bytes() "Size of that file system."
+        Gauge stoa_data_faults(kind) "What is wrong with the data, disk and links, or was in the last day."
         Counter stoa_log_lines_suppressed_total() "Repeated warnings and refusals not logged."
         Counter stoa_config_reloads_total(outcome) "Reloads: ok or failed."
         Gauge stoa_config_restart_required() "Changed keys that wait for a restart."
@@ -87,6 +88,9 @@ metrics! {
         Counter stoa_cluster_join_requests_total(outcome) "Requests of new nodes."
         Counter stoa_job_attempts_total(kind, outcome) "Attempts here: done, failed or released."
         Counter stoa_log_commands_screened_out_total() "Commands refused before they reached the log."
+        Counter stoa_log_reads_refused_total() "Requests refused because the node was behind or stood aside."
+        Counter stoa_log_disk_full_refusals_total() "Commands refused because the disks are full."
+        Counter stoa_cluster_voters_replaced_total() "Dead voters that this leader has replaced."
         Counter stoa_log_screening_overflows_total() "Commands beyond the queue of their sender."
         Counter stoa_log_stale_reads_total() "Answers for which the node could not catch up with the log."
         Counter stoa_log_subscription_overflows_total() "Consumers that fell behind the log."
@@ -147,6 +151,8 @@ metrics! {
     "HTTP and signalling" {
         Counter stoa_migrations_total(outcome) "Sessions of other nodes that resumed here: `migrated`, or why not."
         Gauge stoa_gateway_sessions() "Signalling sessions."
+        Counter stoa_descriptors_refused_total()
+            "Connections of any protocol, and requests, refused near the limit of open files."
         Counter stoa_gateway_connections_refused_total()
             "TCP connections over the limit, WebSockets apart."
         Counter stoa_gateway_sockets_refused_total() "Signalling sockets refused."
@@ -345,11 +351,13 @@ metrics! {
         Gauge stoa_storage_objects(collection) "Stored objects in the cluster."
         Gauge stoa_storage_bytes(collection) "Their size, without copies."
         Gauge stoa_storage_objects_under_replicated(collection) "Objects with too few copies on members in reach."
+        Gauge stoa_storage_objects_sharing_a_region(collection) "Objects whose copies are in fewer regions than they could be."
         Gauge stoa_storage_objects_unavailable(collection) "Objects on no member in reach."
         Gauge stoa_storage_objects_lost(collection) "Objects of which no member has a sound copy."
         Counter stoa_storage_verified_bytes_total() "Bytes of this node's copies that were checked against their checksums."
         Counter stoa_storage_damaged_copies_total() "Copies that failed that check."
         Counter stoa_storage_refused_total(reason) "Writes into the disk's reserve, and other nodes' requests over the limit."
+        Gauge stoa_backup_last_success_timestamp_seconds() "When the last whole backup was stored; 0 if none is recorded."
     }
     "Files" {
         Counter stoa_files_uploads_total(outcome) "Uploads that ended."

@@ -29,10 +29,11 @@ use axum::{
     routing::any,
 };
 use platform_http::{Caller, Error};
+use platform_log::Freshness;
 use tokio::time::Instant;
 
 use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
-use crate::GatewayState;
+use crate::{GatewayState, catch_up};
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
@@ -61,13 +62,12 @@ pub(crate) fn router(shared: GatewayState) -> Router {
 }
 
 async fn serve(State(api): State<Api>, Path(path): Path<String>, request: Request) -> Response {
-    match api.serve(&path, request).await {
-        Ok(response) => response,
-        Err(error) => {
-            tracing::debug!(%path, code = ?error.code, %error, "server API call refused");
-            error.into_response()
-        }
-    }
+    api.serve(&path, request).await.unwrap_or_else(|error| refuse(&path, error))
+}
+
+fn refuse(path: &str, error: TwirpError) -> Response {
+    tracing::debug!(%path, code = ?error.code, %error, "server API call refused");
+    error.into_response()
 }
 
 impl Api {
@@ -108,16 +108,21 @@ impl Api {
         self.count_call(&caller)?;
 
         // Behind a load balancer, a back end asks one node about what it has just made at another.
-        if !WITHOUT_CATCH_UP.contains(&method) {
-            self.shared.log.try_catch_up().await;
-        }
+        let freshness = if WITHOUT_CATCH_UP.contains(&method) {
+            Freshness::Current
+        } else {
+            self.shared.log.catch_up_or_refuse().await?
+        };
+        // Catching up may have brought a revocation.
+        self.shared.authenticator.check_not_revoked(&caller)?;
 
         let rpc = Rpc { api: self, caller, form, headers: &parts.headers, parts: &parts };
-        match service {
+        let answer = match service {
             "livekit.Egress" => rpc.call_egress(method, &body).await,
             "livekit.Ingress" => rpc.call_ingress(method, &body).await,
             "livekit.AgentDispatchService" => rpc.call_agent_dispatch(method, &body).await,
             _ => rpc.call(method, &body).await,
-        }
+        };
+        Ok(catch_up::mark(answer.unwrap_or_else(|error| refuse(path, error)), freshness))
     }
 }

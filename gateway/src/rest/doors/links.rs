@@ -80,8 +80,6 @@ async fn create(
         return Err(Error::field("validFor", format!("1 to {VALID_S_MAX} seconds are allowed")));
     }
 
-    api.log.try_catch_up().await;
-    api.authenticator.check_not_revoked(caller)?;
     let room = door_of(&api, &room).room;
     let now_s = api.clock.now().as_secs();
     let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller));
@@ -131,8 +129,6 @@ async fn knock(
     let may_name = role.is_some() || caller.grant.permission.can_update_metadata;
     let name = if may_name && !name.is_empty() { name } else { caller.grant.name.clone() };
 
-    api.log.try_catch_up().await;
-    api.authenticator.check_not_revoked(caller)?;
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
     let standing = api.standing(&room, &identity, is_host).await?;
     let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };

@@ -45,8 +45,6 @@ impl Searches {
             let retry = Retry::After(RETRY_AFTER);
             return Err(NodeError { retry, ..ErrorCode::NodeOverloaded.into() }.into());
         };
-        // Another node may have acknowledged a message a moment ago.
-        self.log.try_catch_up().await;
 
         // The semaphore is never closed.
         let _running = Arc::clone(&self.running).acquire_owned().await;

@@ -213,9 +213,6 @@ pub(super) async fn check_password(
 /// Whether it is the account's password. An unknown account takes as long as a known one, and is
 /// indistinguishable.
 async fn verify_password(chat: &Chat, user: &UserId, password: &str) -> Result<String, Error> {
-    // Another node may have made the account, or changed its password, a moment ago.
-    chat.shared.log.try_catch_up().await;
-
     let query = Query { viewer: None, kind: QueryKind::Credential(user.clone()) };
     let (hash, state) = match chat.query(query).await {
         Ok(answer) => match *answer {

@@ -64,6 +64,8 @@ async fn admit(
         Principal::User(user) => user,
         Principal::Guest(guest) => return admit_guest(chat, pipe, rid, guest).await,
     };
+    // Another node may have ended the login a moment ago.
+    chat.catch_up().await.map_err(refused)?;
     // The session is bound to the account's epoch, so that a revocation ends it with any token.
     user.epoch = Some(chat.check_access(&user).await.map_err(refused)?);
     let device = device_of(&user, &connect)?;

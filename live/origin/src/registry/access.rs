@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, atomic::Ordering},
 };
 
+use futures_util::future::BoxFuture;
 use live_core::{
     failover::{Input, public_name},
     url_signing::{self, AccessRequest, Action, StreamAccess},
@@ -19,6 +20,12 @@ const KEY_SIGNS_FOR_S: u64 = 60;
 
 /// Letters of a key of [`StreamRegistry::set_keys`].
 const KEY_LETTERS: usize = 24;
+
+/// What calls [`StreamRegistry::set_keys`], and may lag behind those who make keys.
+pub trait KeySource: Send + Sync {
+    /// Ends when the key with this digest is set, or is known not to exist, within a bounded time.
+    fn catch_up<'a>(&'a self, digest: &'a str) -> BoxFuture<'a, ()>;
+}
 
 impl StreamRegistry {
     /// Starts publishing for an external client. A key of [`Self::set_keys`] in place of the name
@@ -48,7 +55,7 @@ impl StreamRegistry {
         if self.shared.config.is_edge {
             return Err(StreamError::Refused("this is an edge: publish to a node".to_owned()));
         }
-        let requested = self.authorized_stream(visit)?;
+        let requested = self.authorized_stream(visit).await?;
         self.check_publisher_ban(&requested)?;
 
         // The back end sees the stream of a key, and never the key.
@@ -63,10 +70,11 @@ impl StreamRegistry {
     }
 
     /// The stream that a publisher's signature or key is good for.
-    fn authorized_stream(&self, visit: &AccessRequest<'_>) -> Result<StreamName, StreamError> {
-        let digest = (self.shared.config.key_digest)(visit.stream);
-        let keyed = self.shared.keys.read().get(&digest).cloned();
-        let Some(name) = keyed else {
+    async fn authorized_stream(
+        &self,
+        visit: &AccessRequest<'_>,
+    ) -> Result<StreamName, StreamError> {
+        let Some(name) = self.stream_of_key(visit.stream).await else {
             self.check(visit)?;
             return Ok(visit.stream.into());
         };
@@ -77,6 +85,19 @@ impl StreamRegistry {
         let query = query.unwrap_or_default();
         self.check(&AccessRequest { stream: name.as_str(), query: &query, ..*visit })?;
         Ok(name)
+    }
+
+    /// The stream of a key, also of one that another node has made a moment ago.
+    async fn stream_of_key(&self, key: &str) -> Option<StreamName> {
+        let digest = (self.shared.config.key_digest)(key);
+        let find = || self.shared.keys.read().get(&digest).cloned();
+        if let Some(source) = self.shared.key_source.get()
+            && may_be_key(key)
+            && find().is_none()
+        {
+            source.catch_up(&digest).await;
+        }
+        find()
     }
 
     fn check_publisher_ban(&self, name: &StreamName) -> Result<(), StreamError> {
@@ -102,6 +123,11 @@ impl StreamRegistry {
         for (_, name) in before.into_iter().filter(|(key, _)| gone(key)) {
             self.evict(&name, Eviction::KeyRemoved);
         }
+    }
+
+    /// Sets what is asked about unknown keys. Only the first call counts.
+    pub fn set_key_source(&self, source: Arc<dyn KeySource>) {
+        self.shared.key_source.get_or_init(|| source);
     }
 
     /// The signed query for playing a stream until a Unix time in seconds; empty if playback is
@@ -163,6 +189,9 @@ impl StreamRegistry {
 /// The name in a refused push, unless it may be the key of an ingress: one that is refused may be
 /// good tomorrow.
 fn shown(name: &str) -> &str {
-    let letters = name.bytes().filter(u8::is_ascii_alphanumeric).count();
-    if letters >= KEY_LETTERS { "***" } else { name }
+    if may_be_key(name) { "***" } else { name }
+}
+
+fn may_be_key(name: &str) -> bool {
+    name.bytes().filter(u8::is_ascii_alphanumeric).count() >= KEY_LETTERS
 }

@@ -51,15 +51,8 @@ use parking_lot::{Mutex, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::{broadcast, watch};
 
-use self::{
-    admission::Admission,
-    edge_audiences::EdgeAudiences,
-    events::EventQueue,
-    remote_streams::{PullPermit, RemoteStreams},
-    stream::Stream,
-    viewer::ReaderKind,
-};
 pub use self::{
+    access::KeySource,
     admission::{BackEnd, Grant, Verdict},
     audience::{AudienceSample, ViewerCounts},
     bans::{Banned, ViewerId},
@@ -73,6 +66,14 @@ pub use self::{
     remote_streams::RemotePull,
     stream::{FaultStage, StreamFault},
     viewer::{FrameReader, Viewer},
+};
+use self::{
+    admission::Admission,
+    edge_audiences::EdgeAudiences,
+    events::EventQueue,
+    remote_streams::{PullPermit, RemoteStreams},
+    stream::Stream,
+    viewer::ReaderKind,
 };
 use crate::{clock::Clock, supervisor::TranscoderPool};
 
@@ -177,6 +178,7 @@ struct RegistryInner {
     viewers: AtomicUsize,
     /// Digests of stream keys: secrets that stand for a name and its signature.
     keys: RwLock<BTreeMap<String, StreamName>>,
+    key_source: OnceLock<Arc<dyn KeySource>>,
     /// Counts publish and unpublish events.
     changes: watch::Sender<u64>,
     faults: broadcast::Sender<StreamFault>,
@@ -230,6 +232,7 @@ impl StreamRegistry {
             swept_at: Mutex::default(),
             viewers: AtomicUsize::new(0),
             keys: RwLock::default(),
+            key_source: OnceLock::new(),
             changes: watch::Sender::new(0),
             faults: broadcast::Sender::new(FAULTS_MAX),
             events: Arc::default(),

@@ -3,8 +3,10 @@
 //! The log supplies the targets. Each active stream gets a worker, which joins, sends and
 //! leaves like a client.
 //!
-//! Codemap: `targets`; `worker` one stream into one room; this file starts the workers.
+//! Codemap: `targets`; `keys` of encoders; `worker` one stream into one room; this file starts the
+//! workers.
 
+mod keys;
 mod targets;
 #[cfg(test)]
 mod tests;
@@ -13,9 +15,8 @@ mod worker;
 use std::{collections::BTreeMap, sync::Arc};
 
 use live_origin::StreamRegistry;
-use platform_auth::stream_keys;
 use platform_log::LogClient;
-use proto::id::{IngressId, StreamName};
+use proto::id::IngressId;
 use rooms_control::IngressRequest;
 use sfu_shard::ShardHandle;
 use state_machine::ingress::Ingresses;
@@ -25,6 +26,7 @@ use tokio::{
 };
 
 use self::{
+    keys::IngressKeys,
     targets::{IngressTarget, IngressTargets},
     worker::IngressWorker,
 };
@@ -33,6 +35,7 @@ use crate::{live_to_rtp::Transcoders, reporter::Reporter};
 /// State shared by all ingress workers.
 struct IngressContext {
     registry: StreamRegistry,
+    keys: Arc<IngressKeys>,
     transcoders: Transcoders,
     shards: Vec<ShardHandle>,
     asks: mpsc::Sender<IngressRequest>,
@@ -57,23 +60,20 @@ pub(crate) fn start(
     asks: mpsc::Sender<IngressRequest>,
 ) {
     let (shards, reports) = (shards.to_vec(), Reporter::start(log));
-    let shared = IngressContext { registry, transcoders, shards, asks, log: log.clone(), reports };
+    let keys = IngressKeys::start(log, &registry);
+    let shared =
+        IngressContext { registry, keys, transcoders, shards, asks, log: log.clone(), reports };
     tokio::spawn(run(Arc::new(shared), targets::follow(log.subscribe())));
 }
 
 async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTargets>) {
     let mut changes = shared.registry.changes();
     let mut berths: BTreeMap<IngressId, RunningIngress> = BTreeMap::new();
-    let mut keys: BTreeMap<String, StreamName> = BTreeMap::new();
     let ends = Arc::new(Notify::new());
     loop {
         changes.mark_unchanged();
         let wanted = plans.borrow_and_update().clone();
-        let named = keys_of(&wanted);
-        if named != keys {
-            keys.clone_from(&named);
-            shared.registry.set_keys(named);
-        }
+        shared.keys.update(&shared.registry, &wanted);
         berths.retain(|id, berth| {
             let push = shared.registry.publisher_of(&berth.plan.stream);
             if !berth.task.is_finished() {
@@ -102,12 +102,4 @@ async fn run(shared: Arc<IngressContext>, mut plans: watch::Receiver<IngressTarg
             () = ends.notified() => {}
         }
     }
-}
-
-/// The digests of the keys that let encoders in.
-fn keys_of(plans: &IngressTargets) -> BTreeMap<String, StreamName> {
-    let keyed = |plan: &IngressTarget| {
-        Some((stream_keys::stored_digest(plan.key.as_ref()?), plan.stream.clone()))
-    };
-    plans.values().filter_map(keyed).collect()
 }

@@ -48,7 +48,7 @@ fn on_event(targets: &watch::Sender<IngressTargets>, Event { kind: what, ingress
     });
 }
 
-fn all(state: &State) -> IngressTargets {
+pub(super) fn all(state: &State) -> IngressTargets {
     state.ingresses.ingresses().filter_map(|one| Some((one.id.clone(), target_of(one)?))).collect()
 }
 

@@ -3,15 +3,19 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use live_core::media::{Frame, Time, Unit, VideoCodec, VideoConfig};
+use live_core::{
+    media::{Frame, Time, Unit, VideoCodec, VideoConfig},
+    url_signing::{self, AccessRequest, Protocol},
+};
 use live_origin::{
     StreamRegistry,
     registry::{self, Publisher},
 };
+use platform_auth::stream_keys;
 use platform_log::LogClient;
 use proto::{
     id::ParticipantSid,
-    ingress::{Action, Command, IngressFault, IngressParticipant, Input, State},
+    ingress::{Action, Command, IngressFault, IngressParticipant, Input, State, StreamKey},
     media::{Codec, MediaKind},
     room::{LeaveReason, Participant, Publication, Room, RoomSettings},
     time::LogTime,
@@ -35,7 +39,9 @@ struct House {
 
 impl House {
     fn new() -> Self {
-        let registry = StreamRegistry::new(registry::Config::default());
+        let mut config = registry::Config { key_digest: stream_keys::digest, ..Default::default() };
+        config.access.push.keys.push("a key that signs pushes".into());
+        let registry = StreamRegistry::new(config);
         let ((_, log), (queue, asks)) = (memory_log(), mpsc::channel(16));
         start(&log, registry.clone(), Transcoders::new(None), &[], queue);
         Self { registry, log, asks }
@@ -50,6 +56,10 @@ impl House {
     }
 
     fn plan(&self, identity: &str) {
+        self.plan_input(identity, Input::Stream { name: "film".into() });
+    }
+
+    fn plan_input(&self, identity: &str, input: Input) {
         let guest = IngressParticipant {
             room: "hall".into(),
             identity: identity.into(),
@@ -58,7 +68,7 @@ impl House {
             label: String::new(),
             enabled: true,
         };
-        let (input, guest) = (Input::Stream { name: "film".into() }, Box::new(guest));
+        let guest = Box::new(guest);
         self.submit(match self.state() {
             None => Action::Create { input, guest },
             Some(_) => Action::Update { guest },
@@ -118,6 +128,24 @@ impl House {
             "{left:?}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_key_lets_its_encoder_in_before_it_has_reached_the_registry() {
+    let house = House::new();
+    let key = "twentyfourlettersofakey1";
+    let visit = |stream| AccessRequest {
+        action: url_signing::Action::Push,
+        protocol: Protocol::Rtmp,
+        stream,
+        query: "",
+        referer: None,
+        address: None,
+    };
+
+    house.plan_input("stage", Input::Encoder { key: StreamKey(key.to_owned()) });
+    assert_eq!(house.registry.publish(&visit(key)).await.unwrap().name().as_str(), "IN_1");
+    house.registry.publish(&visit("twentyfourlettersofnokey")).await.unwrap_err();
 }
 
 #[tokio::test]

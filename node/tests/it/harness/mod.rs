@@ -10,10 +10,11 @@
 //!
 //! Codemap: `world` the runtime, its log and its metrics; `node` one node; `client` HTTP requests;
 //! `chat` the chat socket; `signalling` a room's socket and the server API; `stand_in` the servers
-//! that a node calls; `time` waiting.
+//! that a node calls; `network` the links between nodes; `time` waiting.
 
 mod chat;
 mod client;
+mod network;
 mod node;
 mod signalling;
 mod stand_in;

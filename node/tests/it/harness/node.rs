@@ -6,6 +6,7 @@ use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
     rc::Rc,
+    time::Duration,
 };
 
 use jsonwebtoken::{EncodingKey, Header};
@@ -15,7 +16,7 @@ use serde_json::{Value, json};
 use stoa::in_process::{InProcessNode, SimulatedCluster};
 use tokio::io::DuplexStream;
 
-use super::{Client, now_ms, until, within};
+use super::{Client, network::Network, now_ms, until, within};
 
 pub(crate) const API_KEY: &str = "backend";
 pub(crate) const API_SECRET: &str = "Zq4vN8sKd2Lw7XbT5mYc9RfH3jPe6GuA";
@@ -30,6 +31,7 @@ struct NodeState {
     id: NodeId,
     folder: PathBuf,
     cluster: SimulatedCluster,
+    network: Network,
     recorder: PrometheusHandle,
     running: RefCell<Option<InProcessNode>>,
 }
@@ -47,12 +49,13 @@ impl Node {
         id: NodeId,
         folder: PathBuf,
         cluster: SimulatedCluster,
+        network: Network,
         recorder: PrometheusHandle,
         config: Value,
     ) -> Self {
         fs::create_dir_all(&folder).unwrap();
         let running = RefCell::default();
-        let node = Self(Rc::new(NodeState { id, folder, cluster, recorder, running }));
+        let node = Self(Rc::new(NodeState { id, folder, cluster, network, recorder, running }));
         node.write_config(config);
         node.spawn();
         node
@@ -144,7 +147,12 @@ impl Node {
 
     /// Parts the node from the others, or joins it to them again. Clients still reach it.
     pub(crate) fn cut_off(&self, is_cut_off: bool) {
-        self.0.cluster.network.cut_off(self.id(), is_cut_off);
+        self.0.network.cut_off(self.id(), is_cut_off);
+    }
+
+    /// Keeps new entries of the log from a follower for a time. It keeps its leader meanwhile.
+    pub(crate) fn lag_for(&self, time: Duration) {
+        self.0.network.hold_entries(self.id(), time);
     }
 
     /// Stops the node cleanly, if it runs. Tests that kill a node need a process of its own.

@@ -15,7 +15,6 @@ use futures_util::{
     FutureExt as _,
     future::{LocalBoxFuture, join_all},
 };
-use mesh::MemoryNetwork;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
 use parking_lot::Mutex;
 use proto::id::NodeId;
@@ -26,7 +25,7 @@ use tokio::runtime::Runtime;
 use tracing::Dispatch;
 use tracing_subscriber::{EnvFilter, fmt::format::Writer};
 
-use super::{Node, time};
+use super::{Node, network::Network, time};
 
 /// The file system in memory that Linux has.
 const MEMORY_FOLDER: &str = "/dev/shm";
@@ -99,14 +98,14 @@ impl World {
     /// Starts a single node. `config` has the keys of the configuration file that differ from a
     /// production node's with one API key.
     pub(crate) async fn node(&self, config: Value) -> Node {
-        let node = self.start(1, &MemoryNetwork::default(), config);
+        let node = self.start(1, &Network::default(), config);
         node.until_ready().await;
         node
     }
 
     /// Starts three nodes, and makes a cluster of them as an operator does. The first one leads.
     pub(crate) async fn cluster(&self, config: Value) -> [Node; 3] {
-        let network = MemoryNetwork::default();
+        let network = Network::default();
         let nodes = [1, 2, 3].map(|id| self.start(id, &network, config.clone()));
         let [first, others @ ..] = &nodes;
         first.until_ready().await;
@@ -138,13 +137,15 @@ impl World {
         self.folder.path()
     }
 
-    fn start(&self, id: u16, network: &MemoryNetwork, config: Value) -> Node {
+    fn start(&self, id: u16, network: &Network, config: Value) -> Node {
         let start = if id == 1 { Start::Bootstrap } else { Start::Join };
-        let cluster = SimulatedCluster { network: network.clone(), time: self.time, start };
+        let cluster =
+            SimulatedCluster { network: Arc::new(network.clone()), time: self.time, start };
         let mut nodes = self.nodes.borrow_mut();
         let folder = self.folder().join(format!("node-{}", nodes.len() + 1));
 
-        let node = Node::start(NodeId(id), folder, cluster, self.recorder.clone(), config);
+        let recorder = self.recorder.clone();
+        let node = Node::start(NodeId(id), folder, cluster, network.clone(), recorder, config);
         nodes.push(node.clone());
         node
     }

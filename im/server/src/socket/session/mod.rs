@@ -22,7 +22,7 @@ use im_core::{
 };
 use platform_http::{Error, rate_limit::TokenBucket};
 
-use self::node_request::{NodeRequest, ResponseFuture, answering, asking};
+use self::node_request::{NodeRequest, ResponseFuture, answering, asking, querying};
 use super::{
     connect::Connected,
     frame_socket::{FrameSocket, Incoming},
@@ -363,6 +363,12 @@ impl ChatConnection {
 
     /// Serves a request: the answer, if it is there at once.
     async fn serve(&mut self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
+        // These read replicated state, and later requests depend on them, so the session waits.
+        // Queries catch up beside it, and commands are checked in the log.
+        if matches!(body, Body::Renew(_) | Body::LiveJoin(_) | Body::PresenceSubscribe(_)) {
+            Box::pin(self.chat.catch_up()).await?;
+        }
+
         let done = Ok(Some(ServerBody::Done(pb::Done {})));
         match body {
             Body::Connect(_) => Err(Error::Malformed("connected already")),
@@ -401,14 +407,16 @@ impl ChatConnection {
             }
             other => {
                 let NodeRequest { change, then, about } = asking(&self.chat, &self.mailbox, other)?;
-                let (pending, then) = match (change, then) {
+                let answer = match (change, then) {
                     (Some(change), then) => {
-                        (self.chat.start_reviewed(change, ReviewOptions::default()).await?, then)
+                        let options = ReviewOptions::default();
+                        let pending = self.chat.start_reviewed(change, options).await?;
+                        answering(&self.chat, rid, pending, then, about)
                     }
-                    (None, Some(query)) => (self.chat.start_query(query).await?, None),
+                    (None, Some(query)) => querying(&self.chat, rid, query, about),
                     (None, None) => return Err(Error::Internal),
                 };
-                self.answers.push(answering(&self.chat, rid, pending, then, about));
+                self.answers.push(answer);
                 Ok(None)
             }
         }

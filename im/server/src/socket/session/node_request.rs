@@ -48,9 +48,6 @@ pub(super) fn answering(
     about: String,
 ) -> ResponseFuture {
     let chat = chat.clone();
-    let response = |response: Result<ServerBody, Error>| {
-        response.unwrap_or_else(|error| ServerBody::Error(output::error(&error)))
-    };
     match (pending, then) {
         // Most are, and it is far smaller than the others.
         (Pending::Change(reply), None) => Box::pin(async move {
@@ -61,6 +58,22 @@ pub(super) fn answering(
             Box::pin(async move { (rid, response(complete(&chat, pending, then, &about).await)) })
         }
     }
+}
+
+/// The answer to a query, with all that any node has acknowledged before it. A query that follows a
+/// change needs no catching up, because the change was applied here.
+pub(super) fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> ResponseFuture {
+    let chat = chat.clone();
+    let answer = async move {
+        chat.catch_up().await?;
+        let pending = chat.start_query(query).await?;
+        complete(&chat, pending, None, &about).await
+    };
+    Box::pin(async move { (rid, response(answer.await)) })
+}
+
+fn response(result: Result<ServerBody, Error>) -> ServerBody {
+    result.unwrap_or_else(|error| ServerBody::Error(output::error(&error)))
 }
 
 /// Waits for the node's reply and converts it to a response.
