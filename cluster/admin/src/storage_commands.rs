@@ -54,6 +54,29 @@ pub async fn scrub(target: &Client) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Makes the buckets and the nodes' folders this cluster's, whichever cluster had them.
+///
+/// # Errors
+/// The node does not answer or refuses, or a member has not stamped its folders.
+pub async fn take_over(target: &Client) -> anyhow::Result<()> {
+    let answer = target.ask(Method::POST, "/v1/storage/take-over", None, None).await?;
+    let taken: storage_store::TakenOver = serde_json::from_slice(&answer.bytes().await?)?;
+
+    for bucket in &taken.buckets {
+        say(&format!("{bucket} is this cluster's"))?;
+    }
+    for node in &taken.nodes {
+        say(&format!("the folders of node {node} are this cluster's"))?;
+    }
+    let failed: Vec<String> = taken.failed_nodes.iter().map(u16::to_string).collect();
+    ensure!(
+        failed.is_empty(),
+        "these nodes are down, or could not write to their folders: {}. Repeat this when they work",
+        failed.join(", ")
+    );
+    Ok(())
+}
+
 pub(crate) async fn status(target: &Client) -> anyhow::Result<Status> {
     let answer = target.ask(Method::GET, "/v1/storage", None, None).await?;
     Ok(serde_json::from_slice(&answer.bytes().await?)?)
@@ -107,6 +130,6 @@ fn show(status: &Status) -> anyhow::Result<()> {
             lost.assets.iter().map(|asset| format!(", of asset {asset}")).collect();
         say(&format!("lost: {} in {}{assets}", lost.object, lost.collection.name()))?;
     }
-    let warnings = [status.warnings(), status.room_warnings()].concat();
+    let warnings = [status.warnings(), status.cautions()].concat();
     warnings.iter().try_for_each(|warning| say(&format!("warning: {warning}")))
 }

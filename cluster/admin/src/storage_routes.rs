@@ -160,6 +160,15 @@ pub(crate) async fn scrub(
     Ok((StatusCode::ACCEPTED, Json(ScrubStarted { nodes })))
 }
 
+/// Stamps the buckets and the nodes' folders with this cluster's id.
+pub(crate) async fn take_over(
+    State(admin): State<Arc<Admin>>,
+    Extension(Operator(by)): Extension<Operator>,
+) -> Result<Json<storage_store::TakenOver>, Error> {
+    tracing::info!(by, "taking over the buckets and folders of files");
+    Ok(Json(admin.store.take_over(&admin.answering().await).await?))
+}
+
 /// The bytes of a part of an object, from wherever they are.
 pub(crate) async fn object(
     State(admin): State<Arc<Admin>>,
