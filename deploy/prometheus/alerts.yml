@@ -1,4 +1,5 @@
 # Alerts for Stoa. Each cluster is one Prometheus job, of any name, with its edges.
+# docs/operating/on-call.md in the manual says what to do about those for quorum, disks and data.
 # Only edges have stoa_edge_linked, which tells them from nodes.
 groups:
   - name: stoa
@@ -9,6 +10,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No leader has a quorum, so joins and messages fail. Bring back a majority of the voters."
+          runbook: "docs/operating/on-call.md#no-quorum"
 
       - alert: StoaNodeDown
         expr: |
@@ -18,6 +20,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes."
+          runbook: "docs/operating/on-call.md#a-node-stops-or-does-not-start"
 
       - alert: StoaNodeNotReached
         expr: max by (job, node) (stoa_cluster_peer_reached) == 0
@@ -51,7 +54,40 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The data disk of {{ $labels.instance }} is nearly full. The node stops when it is."
+          summary: "The data disk of {{ $labels.instance }} is nearly full. New messages are refused when it is."
+          runbook: "docs/operating/on-call.md#a-full-disk"
+
+      - alert: StoaDiskFull
+        expr: stoa_data_faults{kind="disk_full"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no room for a copy of its rows. Enlarge its disk, or delete data and compact."
+          runbook: "docs/operating/on-call.md#a-full-disk"
+
+      - alert: StoaDiskHangs
+        expr: stoa_data_faults{kind="disk_hangs"} > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not finish a write. Check it, or stop the node."
+          runbook: "docs/operating/on-call.md#faults-of-a-node"
+
+      - alert: StoaDataAtRisk
+        expr: stoa_data_faults{kind=~"damaged|lost_by_cluster|rows_differ"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has the fault {{ $labels.kind }}. stoa cluster status says what to do."
+          runbook: "docs/operating/on-call.md#faults-of-a-node"
+
+      # All other kinds, also those of later programs. The wait outlasts a usual recovery.
+      - alert: StoaDataFault
+        expr: stoa_data_faults{kind!~"damaged|lost_by_cluster|rows_differ|disk_full|disk_hangs"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the fault {{ $labels.kind }}. stoa cluster status says what to do."
+          runbook: "docs/operating/on-call.md#faults-of-a-node"
 
       - alert: StoaFilesExhausted
         expr: process_open_fds > 0.8 * process_max_fds and on (job, instance) stoa_build_info
@@ -59,6 +95,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is near its limit of open files."
+          runbook: "docs/operating/on-call.md#open-files"
 
       - alert: StoaCertificateExpiring
         expr: (stoa_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
@@ -154,6 +191,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A stored copy on {{ $labels.instance }} had a wrong checksum. Check its disk."
+
+      # For nightly backups. A cluster that never had one reports 0, and raises no alert.
+      - alert: StoaBackupOld
+        expr: time() - max by (job) (stoa_backup_last_success_timestamp_seconds > 0) > 36 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last whole backup was stored {{ $value | humanizeDuration }} ago. See why stoa backup fails."
+          runbook: "docs/operating/on-call.md#stored-files-and-backups"
 
       - alert: StoaSmsBudgetHalfSpent
         expr: stoa_sms_budget_spent_ratio >= 0.5

@@ -19,6 +19,15 @@ tests:
       - {eval_time: 13d, expr: *firing}
       - {eval_time: 14d, expr: *firing, exp_samples: [{labels: '{alertname="StoaFeatureLevelHeld"}', value: 1}]}
 
+  # The second cluster has never had a backup.
+  - interval: 12h
+    input_series:
+      - {series: 'stoa_backup_last_success_timestamp_seconds{job="backed-up"}', values: '1x4'}
+      - {series: 'stoa_backup_last_success_timestamp_seconds{job="never"}', values: '0x4'}
+    promql_expr_test:
+      - {eval_time: 36h, expr: *firing}
+      - {eval_time: 2d, expr: *firing, exp_samples: [{labels: '{alertname="StoaBackupOld"}', value: 1}]}
+
   # An edge of another version is no unfinished upgrade of the cluster.
   - interval: 12h
     input_series:

@@ -11,7 +11,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use cluster_admin::{
     AddNodeRequest, Client,
-    backup::{self, FolderOptions, Restoration},
+    backup::{self, Encoder, Identities, Restoration},
     commands, say, storage_commands,
 };
 use platform_http::Clock;
@@ -45,26 +45,43 @@ pub(crate) struct Backup {
     /// Write the rows alone, without the bytes of files, to this new file.
     #[arg(required_unless_present_any = ["to", "check"], conflicts_with_all = ["to", "check"])]
     file: Option<PathBuf>,
-    /// Back up rows and bytes into this folder. Only what it lacks is copied.
-    #[arg(long, value_name = "FOLDER", conflicts_with = "check")]
+    /// Back up rows and bytes into this folder, or to `s3://BUCKET/PREFIX` in the store of the
+    /// `AWS_` variables. Only what it lacks is copied.
+    #[arg(long, value_name = "LOCATION", conflicts_with = "check")]
     to: Option<PathBuf>,
-    /// After a whole backup, delete all but the newest N of that folder.
+    /// After a whole backup, delete all but the newest N of that location.
     #[arg(long, value_name = "N", requires = "to", conflicts_with_all = ["file", "check"])]
     keep: Option<NonZeroUsize>,
     /// Leave out the recordings in the bucket of `live.store`.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_uploaded: bool,
-    /// Read a backup, and tell whether it is whole. This needs no node.
+    /// Go on if no leader confirms that the node has every write. Such a backup is marked, and
+    /// deletes no older one.
+    #[arg(long, conflicts_with = "check")]
+    without_leader: bool,
+    /// Compress rows and files with zstd.
+    #[arg(long, conflicts_with = "check")]
+    compress: bool,
+    /// Compress them, and encrypt them to this public key of age. Repeat it for several keys.
+    #[arg(long, value_name = "KEY", conflicts_with = "check")]
+    encrypt_to: Vec<String>,
+    /// Read a backup, and tell whose it is and whether it is whole. This needs no node.
     #[arg(long, value_name = "BACKUP")]
     check: Option<PathBuf>,
+    /// Also decrypt the backup that is checked, with the secret keys of age in this file.
+    #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["file", "to"])]
+    identity: Vec<PathBuf>,
 }
 
 /// `stoa restore`.
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
-    /// A folder of backups for its newest, or a file of rows.
+    /// A folder or `s3://BUCKET/PREFIX` for its newest backup, or a file of rows.
     file: PathBuf,
-    /// Restore although the backup lacks some files, which are lost then.
+    /// A file with the secret keys of age that open an encrypted backup.
+    #[arg(long, value_name = "FILE")]
+    identity: Vec<PathBuf>,
+    /// Restore although the backup is not whole. The files that it lacks are lost then.
     #[arg(long)]
     force: bool,
     /// Data directory of the new node; it must have no state.
@@ -132,8 +149,14 @@ pub(crate) enum Cluster {
     },
     /// Show the stored files, assets and recordings: their copies, and those that are lost.
     Storage(Target),
-    /// Have every node check its copies against their checksums now, and mend them.
+    /// Have every node read all of its files now, and mend those that are damaged.
     Scrub(Target),
+    /// Have the nodes, one by one, rid their files of what was deleted, and give the space back.
+    Compact(Target),
+    /// Let this cluster delete in the buckets and folders of files that another one has stamped.
+    ///
+    /// Run it after a restore, once the cluster that was backed up is gone for good.
+    TakeOver(Target),
     /// Have the asked node hand leadership to another one.
     Drain(Target),
     /// Restart the nodes one by one into the program on their disks, the leader last.
@@ -175,19 +198,22 @@ impl Backup {
     /// The node does not answer or refuses, the disk fails, or the backup is not whole.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         if let Some(path) = &self.check {
-            return backup::check(path).await;
+            return backup::check(path, &Identities::read(&self.identity)?).await;
         }
 
         let client = self.target.client()?;
+        let options = backup::Options {
+            encoder: Encoder::new(self.compress, &self.encrypt_to)?,
+            without_leader: self.without_leader,
+            keep: self.keep,
+            skips_uploaded: self.skip_uploaded,
+        };
         match (&self.to, &self.file) {
-            (Some(folder), _) => {
-                let options = FolderOptions { keep: self.keep, skips_uploaded: self.skip_uploaded };
-                backup::write_folder(&client, folder, options).await
-            }
+            (Some(location), _) => backup::write_to(&client, location, &options).await,
             (None, Some(folder)) if folder.is_dir() => {
                 anyhow::bail!("{} is a folder: name it with --to", folder.display())
             }
-            (None, Some(file)) => backup::write_file(&client, file).await,
+            (None, Some(file)) => backup::write_file(&client, file, &options).await,
             (None, None) => anyhow::bail!("name a folder with --to"),
         }
     }
@@ -202,11 +228,13 @@ impl Restore {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
         let config = Config::load(self.config.as_deref(), flags)?;
         let restoration = Restoration {
+            data: config.data.clone(),
             log: log::directory(&config.data),
             node: config.cluster.node.map(NodeId),
             member: log::member(&config),
             store: config.store_settings()?,
             recordings_bucket: config.recordings_bucket()?,
+            identities: Identities::read(&self.identity)?,
             is_forced: self.force,
         };
         backup::restore(&self.file, restoration).await
@@ -232,7 +260,9 @@ impl Cluster {
                 commands::remove(&target.client()?, *node, *force).await
             }
             Self::Storage(target) => storage_commands::storage(&target.client()?).await,
-            Self::Scrub(target) => storage_commands::scrub(&target.client()?).await,
+            Self::Scrub(target) => cluster_admin::scrub(&target.client()?).await,
+            Self::Compact(target) => cluster_admin::compact(&target.client()?).await,
+            Self::TakeOver(target) => storage_commands::take_over(&target.client()?).await,
             Self::Drain(target) => commands::drain(&target.client()?).await,
             Self::Upgrade { target, options } => options.run(&target.client()?).await,
             Self::Jobs(target) => commands::jobs(&target.client()?).await,

@@ -28,6 +28,7 @@ struct Listener {
 pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
     check_network(config)?;
     check_files(config)?;
+    cluster_admin::backup::refuse_unfinished_restore(&config.data)?;
     cluster_join::check(&crate::log::local(config, media))
 }
 

@@ -3,7 +3,7 @@
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::Context;
-use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe};
+use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings};
 use cluster_raft::{ClusterHandle, Role};
 use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
@@ -28,8 +28,10 @@ use tokio::{
 use crate::{
     chat_services::ChatServices,
     config::Config,
-    host::Host,
+    failure::{self, ExitDeadline},
+    host::{Host, SimulatedCluster},
     library::MediaService,
+    log::StartedLog,
     media::Media,
     reload::{Reloader, SharedSettings},
     search_index::SearchIndexer,
@@ -50,23 +52,20 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 /// A port is taken, or the system refuses threads or sockets.
 pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let addresses = prepare_host(&config)?;
-    let Host { mut signals, connections, recorder, simulation } = host;
+    let Host { mut signals, connections, recorder, simulation, exit_deadline } = host;
     let hangups = signal(SignalKind::hangup())?;
     let index = im_search::Index::default();
-    let starting = crate::log::start(&config, &addresses, &index, simulation);
-    let (cluster, log, join) = tokio::select! {
-        started = Box::pin(systemd::while_starting(starting)) => started.context("starting the log")?,
-        () = signals.next() => return Ok(()),
-    };
+    let started = start_log(&config, &addresses, &index, simulation, &mut signals).await?;
+    let Some(StartedLog { cluster, log, join, dispatcher }) = started else { return Ok(()) };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::new(&config)?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let store = Store::start(config.store_settings()?, &log, &cluster.mesh())?;
     let media =
         Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
-    let Media { live, shards, gauges, requests, routes, tcp, .. } = media;
-    let metrics = Metrics::new(recorder, &shards, &gauges, &cluster, &config.data);
+    let Media { live, shards, gauges, requests, routes, tcp, mut control, threads, .. } = media;
     let process = start_process(&config, &requests, &cluster)?;
+    let metrics = Metrics::new(recorder, &shards, &gauges, &cluster, &process, &config.data);
 
     let (reloads, reload_requests) = mpsc::channel(1);
     let mut api = gateway_config(&config, &shared, &live, reloads, connections);
@@ -74,6 +73,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let indexer = SearchIndexer::start(&config, &log, &index)?;
+    let upkeep = crate::upkeep::settings(&config, &join, &tls, &index);
     let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log, index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
@@ -87,12 +87,11 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let listener = listen(&config, &tls, &live).await?;
     announce(&config, &addresses, &metrics);
     let probe = metrics.probe(live.registry(), crate::tls::settings(&config)?.is_enabled());
-    let routes = metrics
-        .router(webhooks.clone(), live.registry())
-        .merge(admin_routes(&config, &shared, &cluster, log, &store, &process, probe)?)
-        .merge(join.router(shared.keys.clone()))
-        .merge(live.routes().merge(library.routes()).merge(edge_routes(&live, &process)));
-    let server = HttpServer::spawn(gateway.clone(), listener, routes);
+    let routes = metrics.router(webhooks.clone(), live.registry(), log.clone());
+    let admin = admin_routes(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
+    let routes = routes.merge(admin).merge(join.router(shared.keys.clone())).merge(live.routes());
+    let routes = routes.merge(library.routes()).merge(edge_routes(&live, &process));
+    let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
     let reloader = Reloader {
         shared,
         api: gateway.state().clone(),
@@ -108,17 +107,35 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let removal = follow_removal(&store, &gateway, &live, Arc::clone(&process));
     systemd::ready(Arc::clone(&process), shards.clone());
 
-    unless_failing(&cluster, drain(&config, &gateway, &gauges, &process, signals)).await?;
+    let parts = NodeParts { dispatcher, control: &mut control, http: &mut http, threads: &threads };
+    let serving = drain(&config, &gateway, &gauges, &process, signals);
+    unless_failing(&cluster, parts, exit_deadline, serving).await?;
     reloader.abort();
     removal.abort();
     transfer_leadership(&cluster).await;
     chat.close_all(Close::Draining);
     media.stop_sessions.send_replace(true);
     drop(gateway);
-    tokio::join!(library.stop_around(live.stop()), services.stop(), server.stop_when_empty(gauges));
+    tokio::join!(library.stop_around(live.stop()), services.stop(), http.stop_when_empty(gauges));
     tokio::join!(store.stop(), operators.stop(), indexer.stop());
     webhooks.drain(WEBHOOKS_WITHIN).await;
-    shut(&media.control, &cluster, &shards, media.threads).await
+    shut(&control, &cluster, &shards, threads).await
+}
+
+/// Starts the log, unless a stop signal comes first.
+async fn start_log(
+    config: &Config,
+    addresses: &[IpAddr],
+    index: &im_search::Index,
+    simulation: Option<SimulatedCluster>,
+    signals: &mut StopSignals,
+) -> anyhow::Result<Option<StartedLog>> {
+    let starting =
+        Box::pin(systemd::while_starting(crate::log::start(config, addresses, index, simulation)));
+    tokio::select! {
+        started = starting => started.map(Some).context("starting the log"),
+        () = signals.next() => Ok(None),
+    }
 }
 
 /// Lets the back end admit publishers and viewers, and the gateway serve and control streams.
@@ -188,7 +205,8 @@ impl HttpServer {
         let empty = gauges.wait_for(|gauges| gauges.participants == 0);
         let _ = tokio::time::timeout(CLOSE_WITHIN, empty).await;
         self.stop.send_replace(true);
-        if tokio::time::timeout(CLOSE_WITHIN, self.task).await.is_err() {
+        if !self.task.is_finished() && tokio::time::timeout(CLOSE_WITHIN, self.task).await.is_err()
+        {
             tracing::warn!("some sockets did not close in time");
         }
     }
@@ -201,7 +219,7 @@ fn start_process(
 ) -> anyhow::Result<Arc<Process>> {
     let site = config.cluster.site()?;
     let probe = readiness(requests);
-    let process = Process::start(telemetry::build(), site, config.drain_s, probe, cluster.mesh());
+    let process = Process::start(telemetry::build(), site, config.drain_s, probe, cluster);
     process.report_engines(crate::models::probe(config));
     Ok(process)
 }
@@ -232,10 +250,15 @@ fn admin_routes(
     store: &Store,
     process: &Arc<Process>,
     probe: MetricsProbe,
+    mut upkeep: UpkeepSettings,
 ) -> anyhow::Result<axum::Router> {
     let warnings = shared.warnings.clone();
+    let monitor = Monitor::start(probe, process, cluster.clone(), warnings, &config.data);
+    upkeep.files.push(monitor.files());
+
     Ok(cluster_admin::router(cluster_admin::Admin {
-        monitor: Monitor::start(probe, process, cluster.clone(), warnings, &config.data),
+        monitor,
+        upkeep: Upkeep::start(upkeep, cluster.clone(), Arc::clone(process)),
         recordings_bucket: config.recordings_bucket()?,
         voters_max: config.cluster.voters_max(),
         cluster: cluster.clone(),
@@ -431,25 +454,36 @@ async fn drain(
     }
 }
 
-/// Waits for `serving` to end, unless the log fails first.
-async fn unless_failing(
-    cluster: &ClusterHandle,
-    serving: impl Future<Output = ()>,
-) -> anyhow::Result<()> {
-    tokio::select! {
-        () = serving => Ok(()),
-        error = failure(cluster) => Err(error),
-    }
+/// What a node cannot work without, beside its log.
+struct NodeParts<'a> {
+    dispatcher: JoinHandle<()>,
+    control: &'a mut JoinHandle<()>,
+    http: &'a mut HttpServer,
+    threads: &'a sfu_shard::Threads,
 }
 
-/// Waits until the log or its disk fails. What the disk holds is then unknown, and a fresh start
-/// reads it.
-async fn failure(cluster: &ClusterHandle) -> anyhow::Error {
-    wait_for(cluster.failed()).await;
-    match cluster.incompatible() {
-        Some(incompatible) => incompatible.into(),
-        None => anyhow::anyhow!("the log or the disk under it has failed"),
-    }
+/// Waits for `serving` to end, unless a part of the node fails first. Either way, the process has a
+/// limited time to exit from then on.
+async fn unless_failing(
+    cluster: &ClusterHandle,
+    mut parts: NodeParts<'_>,
+    deadline: ExitDeadline,
+    serving: impl Future<Output = ()>,
+) -> anyhow::Result<()> {
+    let error = tokio::select! {
+        biased;
+        error = failure::of_log(cluster) => error,
+        error = failure::of_task("the log's dispatcher", &mut parts.dispatcher) => error,
+        error = failure::of_task("the control loop", parts.control) => error,
+        error = failure::of_task("the HTTP server", &mut parts.http.task) => error,
+        error = failure::of_media(parts.threads) => error,
+        () = serving => {
+            deadline.start_for_stop(&cluster.faults());
+            return Ok(());
+        }
+    };
+    deadline.start_for_failure(&error);
+    Err(error)
 }
 
 /// Transfers leadership, so that stopping this node needs no election timeout.

@@ -70,7 +70,7 @@ scenario("a single node keeps its data when it gets peers; a wrong secret or two
   await Promise.all([lowest, mistaken].map((node) => node.spawn(false)));
   await unready(lowest, /in no cluster yet.*no leader/);
   const backup = join(cluster.dir, "backup");
-  await stoa("backup", backup, "--url", single.http);
+  await stoa("backup", backup, "--url", single.http, "--without-leader");
   await loseDisk(single);
   await stoa("restore", backup, "--data", join(single.data, "data"));
   await single.spawn();

@@ -39,30 +39,31 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "platform/tls/", "sfu/turn/", "state/machine/src/certificates/", "gateway/src/listen.",
             "gateway/src/http2.", "node/src/addresses.", "node/src/public_address.", "node/src/tls.",
-            "node/src/turn.",
+            "node/src/turn.", "descriptors/",
         ],
         scenarios: &[
             "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.", "e2e/prefix.",
-            "e2e/public-address.", "e2e/tls.", "e2e/turn.", "solo/transport.",
+            "e2e/public-address.", "e2e/resources.", "e2e/tls.", "e2e/turn.", "solo/transport.",
         ],
     },
     Part {
         name: "cluster",
         sources: &[
             "cluster/", "mesh/", "platform/log/", "proto/src/level.", "state/machine/src/jobs/",
-            "state/machine/src/joins/", "node/src/cli.", "node/src/log.", "chaos/",
+            "state/machine/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
             "e2e/guides/regions.", "e2e/health.", "e2e/join.", "e2e/level.", "e2e/operations.",
-            "e2e/storage/backup.", "e2e/upgrade.", "e2e/voters.",
+            "e2e/resources.", "e2e/storage/backup.", "e2e/storage/upkeep.", "e2e/upgrade.", "e2e/voters.",
         ],
     },
     Part {
         name: "storage",
         sources: &[
             "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
-            "state/machine/src/blobs/", "state/machine/src/losses.", "state/machine/src/objects/",
+            "state/machine/src/backups.", "state/machine/src/blobs/", "state/machine/src/losses.",
+            "state/machine/src/objects/",
         ],
         scenarios: &[
             "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",

@@ -1,18 +1,21 @@
 //! The operator's HTTP API for nodes, stored bytes, backups, jobs and the feature level, and its
 //! client.
 //!
-//! Codemap: `routes` and `storage_routes` the server; `model` its JSON; `client` requests to it;
-//! `commands` and `storage_commands` what `stoa cluster` does; `backup` backups and their
-//! restoring; `cancellation` of their export; `output` what they print; `upgrade` rolling upgrades;
-//! `process` status and restart of a node's process; `monitor` and `monitor_routes` its health and
-//! figures; `build_info` the version line; `site` where a node is; `regions` the nearest nodes,
-//! which anybody may ask for.
+//! Codemap: `routes`, `storage_routes` and `backup_routes` the server; `model` its JSON; `client`
+//! requests to it; `commands` and `storage_commands` what `stoa cluster` does; `backup` backups and
+//! their restoring; `cancellation` of their export; `output` what they print; `upgrade` rolling
+//! upgrades; `process` status and restart of a node's process; `monitor` and `monitor_routes` its
+//! health and figures; `build_info` the version line; `site` where a node is; `regions` the nearest
+//! nodes, which anybody may ask for; `faults` what is wrong with a node's data; `upkeep` its scrub
+//! and compaction, with `upkeep_routes` and `upkeep_commands`.
 
 pub mod backup;
+mod backup_routes;
 mod build_info;
 mod cancellation;
 mod client;
 pub mod commands;
+mod faults;
 mod model;
 mod monitor;
 mod monitor_routes;
@@ -24,15 +27,21 @@ mod site;
 pub mod storage_commands;
 mod storage_routes;
 mod upgrade;
+mod upkeep;
+mod upkeep_commands;
+mod upkeep_routes;
 
 pub use self::{
     build_info::BuildInfo,
     client::Client,
+    faults::FAULT_KINDS,
     model::{AddNodeRequest, EngineStatus},
     monitor::{MetricsProbe, Monitor},
     output::say,
-    process::{EnginesProbe, Process, ReadinessProbe, round_trips_between},
+    process::{EnginesProbe, Process, ReadinessProbe, round_trips_between, site_report_of},
     routes::{Admin, router},
-    site::{Coordinates, Site},
+    site::{Coordinates, Site, SiteReport},
     upgrade::Upgrade,
+    upkeep::{NodeFiles, Upkeep, UpkeepSettings},
+    upkeep_commands::{compact, scrub},
 };

@@ -122,6 +122,9 @@ pub(crate) struct RestartQuery {
 pub(crate) struct Status {
     /// The node that answers.
     pub(crate) node: u16,
+    /// The cluster's id, from feature level 5 on.
+    #[serde(default)]
+    pub(crate) cluster_id: Option<String>,
     /// The leader, if known and backed by a majority.
     pub(crate) leader: Option<u16>,
     /// The term of the leader.
@@ -155,6 +158,30 @@ pub(crate) struct Status {
     /// Stored bytes and their copies.
     #[serde(default)]
     pub(crate) storage: Option<storage_store::Status>,
+    /// Missing if none is recorded.
+    #[serde(default)]
+    pub(crate) last_backup: Option<LastBackup>,
+}
+
+/// The last whole backup that was stored.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct LastBackup {
+    /// When, in milliseconds since the Unix epoch.
+    pub(crate) at: u64,
+    pub(crate) age_seconds: u64,
+    /// The last log entry in it.
+    pub(crate) index: u64,
+}
+
+/// A backup that the command has stored.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct BackupReport {
+    /// The id of its cluster.
+    pub(crate) cluster: String,
+    /// The last log entry in it.
+    pub(crate) index: u64,
 }
 
 /// Some recordings in the bucket of `live.store`, by name.

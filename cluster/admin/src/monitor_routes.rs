@@ -20,7 +20,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
-use crate::{Admin, routes::refused};
+use crate::{Admin, model::LastBackup, routes::refused};
 
 /// A frozen node delays each step of the count, and the verdict is most needed then.
 const COUNTED_WITHIN: Duration = Duration::from_secs(3);
@@ -38,6 +38,8 @@ pub(crate) struct Health {
     /// This and `viewers` count those of the nodes that answer.
     participants: u64,
     viewers: u64,
+    #[serde(rename = "lastBackup")]
+    last_backup: Option<LastBackup>,
 }
 
 #[derive(Debug, Serialize)]
@@ -79,7 +81,8 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
     let asked = join_all(ids.iter().map(|node| admin.process.vitals_of(*node)));
     // A task of its own finishes a slow count, which the next request then finds done.
     let counting = tokio::spawn(objects_and_notices(Arc::clone(&admin)));
-    let (answers, counted) = tokio::join!(asked, timeout(COUNTED_WITHIN, counting));
+    let faults = admin.process.faults_of(ids.clone());
+    let (answers, faults, counted) = tokio::join!(asked, faults, timeout(COUNTED_WITHIN, counting));
     let (objects, notices) = counted.ok().and_then(Result::ok).unwrap_or_else(|| {
         (Objects::default(), vec!["The stored objects could not be counted in time.".to_owned()])
     });
@@ -104,6 +107,7 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
         node: status.node.0,
         has_leader: status.leader.is_some(),
         members,
+        faults,
         objects,
         notices,
     };
@@ -115,6 +119,7 @@ pub(crate) async fn health(State(admin): State<Arc<Admin>>) -> Json<Health> {
         rooms: facts.reports().map(|(_, vitals)| vitals.rooms).max().unwrap_or(0),
         participants: facts.reports().map(|(_, vitals)| vitals.participants).sum(),
         viewers: facts.reports().map(|(_, vitals)| vitals.viewers).sum(),
+        last_backup: admin.last_backup(),
     })
 }
 
@@ -135,7 +140,7 @@ async fn objects_and_notices(admin: Arc<Admin>) -> (Objects, Vec<String>) {
                 objects.unavailable += collection.unavailable;
                 objects.under_replicated += collection.under_replicated;
             }
-            notices.extend([storage.warnings(), storage.room_warnings()].concat());
+            notices.extend([storage.warnings(), storage.cautions()].concat());
         }
         Err(error) => notices.push(format!("The stored objects could not be counted: {error}.")),
     }

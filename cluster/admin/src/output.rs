@@ -5,7 +5,7 @@ use std::io::{IsTerminal as _, Write as _};
 use platform_logging::Escaped;
 use storage_store::CollectionStatus;
 
-use crate::model::{Job, LevelStatus, Status};
+use crate::model::{Job, LastBackup, LevelStatus, Status};
 
 /// A progress line, shown only on a terminal.
 #[derive(Debug, Default)]
@@ -66,10 +66,14 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
         ]
     });
     table(head, rows)?;
+    if let Some(id) = &status.cluster_id {
+        say(&format!("cluster {id}"))?;
+    }
     show_level(status)?;
     if let Some(storage) = &status.storage {
         show_storage(storage)?;
     }
+    show_last_backup(status)?;
     for node in &status.nodes {
         if let Some(process) = &node.process
             && let Some(next) = process.version_on_disk.as_ref().filter(|v| **v != process.version)
@@ -111,6 +115,18 @@ fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {
         sum(|collection| collection.unavailable),
         sum(|collection| collection.lost),
     ))
+}
+
+fn show_last_backup(status: &Status) -> anyhow::Result<()> {
+    match &status.last_backup {
+        Some(LastBackup { age_seconds, index, .. }) => {
+            let (hours, minutes) = (age_seconds / 3_600, age_seconds / 60 % 60);
+            say(&format!("last backup: {hours} h {minutes} min ago, up to entry {index}"))
+        }
+        // A cluster without an id keeps no record, however many backups it has.
+        None if status.cluster_id.is_none() => Ok(()),
+        None => say("last backup: none is recorded"),
+    }
 }
 
 pub(crate) fn show_level(status: &Status) -> anyhow::Result<()> {

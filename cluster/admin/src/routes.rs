@@ -2,22 +2,20 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs::File,
-    io::{self, BufWriter, Seek as _, SeekFrom, Write},
     path::PathBuf,
-    sync::{Arc, Weak},
+    sync::Arc,
 };
 
 use axum::{
     Extension, Json, Router,
-    body::{Body, Bytes},
+    body::Bytes,
     extract::{
         Path, Query, Request, State,
         rejection::{PathRejection, QueryRejection},
     },
-    http::{StatusCode, header},
+    http::StatusCode,
     middleware::{self, Next},
-    response::{IntoResponse, Response},
+    response::Response,
     routing::{delete, get, post},
 };
 use cluster_raft::{ChangeError, ClusterHandle, Hello, Member, Role};
@@ -32,12 +30,10 @@ use proto::{
     level::Level,
 };
 use state_machine::joins::{self, Joins};
-use storage_io::disk::WithinReserve;
-use storage_store::{Collection, Store};
-use tokio::io::AsyncReadExt as _;
+use storage_store::Store;
 
 use crate::{
-    cancellation::{WhileAwaited, run_while_awaited},
+    backup_routes,
     model::{
         AddNodeRequest, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status, VoterChange,
     },
@@ -46,12 +42,12 @@ use crate::{
     process::Process,
     regions, storage_routes,
     upgrade::check_restart,
+    upkeep::Upkeep,
+    upkeep_routes,
 };
 
-/// Bytes of one piece.
-const PIECE_BYTES: usize = 1 << 18;
-/// How long a backup waits for this node to catch up with the leader.
-const CAUGHT_UP_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
+/// The status is most needed when a disk hangs, so it does without the rows after this long.
+const ROWS_READ_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
 /// After this long a refused change may be tried again.
 pub(crate) const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 
@@ -65,6 +61,8 @@ pub struct Admin {
     pub process: Arc<Process>,
     /// Its figures and vitals, which are kept for as long as the routes exist.
     pub monitor: Arc<Monitor>,
+    /// Its scrubs and compactions, likewise.
+    pub upkeep: Arc<Upkeep>,
     /// Its replicated state.
     pub log: LogClient,
     /// Its stored bytes.
@@ -103,15 +101,20 @@ pub fn router(admin: Admin) -> Router {
         ("/v1/nodes/drain", post(drain)),
         ("/v1/nodes/{node}", delete(storage_routes::remove)),
         ("/v1/nodes/{node}/restart", post(restart)),
+        ("/v1/nodes/{node}/scrub", post(upkeep_routes::scrub)),
+        ("/v1/nodes/{node}/compact", post(upkeep_routes::compact)),
+        ("/v1/nodes/{node}/upkeep", get(upkeep_routes::status)),
         ("/v1/level/hold", post(hold)),
         ("/v1/level/release", post(release)),
         ("/v1/level/raise", post(raise)),
         ("/v1/health", get(monitor_routes::health)),
         ("/v1/figures", get(monitor_routes::figures)),
         ("/v1/jobs", get(jobs)),
-        ("/v1/backup", get(backup)),
+        ("/v1/backup", get(backup_routes::rows)),
+        ("/v1/backup/stored", post(backup_routes::record)),
         ("/v1/storage", get(storage_routes::status)),
         ("/v1/storage/scrub", post(storage_routes::scrub)),
+        ("/v1/storage/take-over", post(storage_routes::take_over)),
         ("/v1/storage/objects/{name}", get(storage_routes::object)),
         ("/v1/storage/uploaded", get(storage_routes::uploaded)),
         ("/v1/storage/uploaded/{name}", get(storage_routes::uploaded_recording)),
@@ -152,17 +155,30 @@ impl Admin {
         warnings.extend(quorum_warning(status, peers));
         warnings.extend(self.membership_warnings(status, hellos));
         warnings.extend(self.outbox_warnings());
-        if let Ok(free) = cluster_raft::free_bytes(&self.data)
-            && free < cluster_raft::FREE_BYTES_MIN
-        {
-            warnings.push(format!(
-                "The disk under {} has {} MB left; when it is full, node {} stops.",
+        warnings
+    }
+
+    /// The faults of every node that answers, and that this one's disk is nearly full.
+    async fn data_warnings(&self) -> Vec<String> {
+        let data = self.data.clone();
+        let free = self.process.ask_disk(move || cluster_raft::free_bytes(&data).ok());
+        let (faults, free) = tokio::join!(self.process.faults_of(self.cluster.members()), free);
+
+        let faults = faults.iter().map(|(node, fault)| format!("Node {node}: {}", fault.text));
+        let low = free.flatten().filter(|free| *free < cluster_raft::FREE_BYTES_MIN).map(|free| {
+            format!(
+                "The disk under {} has {} MB left at node {}. When disks are full, new messages are refused.",
                 self.data.display(),
                 free / 1_000_000,
-                status.node.0
-            ));
-        }
-        warnings
+                self.cluster.node().0
+            )
+        });
+        faults.chain(low).collect()
+    }
+
+    async fn cluster_id(&self) -> Option<String> {
+        let cluster = self.cluster.clone();
+        Some(self.process.ask_disk(move || cluster.identity()).await??.id.to_string())
     }
 
     /// Warnings about the members' addresses and distances, and about a change of voters.
@@ -251,39 +267,28 @@ impl Admin {
         let wrong = locations.iter().filter_map(|(node, location)| location.warning(node.0));
         checking.chain(wrong).collect()
     }
-
-    /// Writes a backup to a file without a name, at its beginning again.
-    fn write_backup(&self, request: Weak<()>) -> anyhow::Result<File> {
-        let mut file = tempfile::tempfile_in(&self.data)?;
-        // A backup is most needed when the disk is nearly full, so it may use half of the reserve.
-        let reserve_bytes = self.store.volume(Collection::Files).reserve_bytes() / 2;
-        let mut out = BufWriter::new(WithinReserve::new(&mut file, &self.data, reserve_bytes));
-        self.cluster.snapshot_to(WhileAwaited { into: &mut out, request })?;
-        out.flush()?;
-        drop(out);
-        file.seek(SeekFrom::Start(0))?;
-        Ok(file)
-    }
 }
 
 async fn nodes(State(admin): Shared) -> Json<Status> {
-    let hellos = admin.cluster.hellos().await;
-    let answering = hellos.keys().copied().collect();
+    let (hellos, mut warnings, cluster_id) =
+        tokio::join!(admin.cluster.hellos(), admin.data_warnings(), admin.cluster_id());
     let processes = join_all(hellos.keys().map(|node| admin.process.status_of(*node)));
-    let (processes, storage) = tokio::join!(processes, admin.store.status(&answering));
+    let storage = storage_status(&admin, &hellos);
+    let (processes, storage, learners) =
+        tokio::join!(processes, storage, in_time(admin.learners()));
     let mut processes: BTreeMap<_, _> = hellos.keys().copied().zip(processes).collect();
     let current = admin.cluster.level();
     let highest = hellos.values().map(|hello| hello.highest).fold(current, Ord::max);
     let waits_for = (highest > current).then(|| admin.cluster.level_obstacle());
     let status = admin.cluster.status();
     let peers = admin.cluster.mesh().peers().borrow().clone();
-    let mut warnings = admin.warnings(&status, &peers, &hellos);
+    warnings.extend(admin.warnings(&status, &peers, &hellos));
     match &storage {
-        Ok(storage) => warnings.extend([storage.warnings(), storage.room_warnings()].concat()),
+        Ok(storage) => warnings.extend([storage.warnings(), storage.cautions()].concat()),
         Err(error) => warnings.push(format!("The stored objects could not be counted: {error}.")),
     }
 
-    let learners = admin.learners().await.unwrap_or_else(|error| {
+    let learners = learners.unwrap_or_else(|error| {
         warnings.push(format!("The kinds of learners could not be read: {}.", error.message));
         Learners::default()
     });
@@ -313,6 +318,7 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
     };
     Json(Status {
         node: status.node.0,
+        cluster_id,
         leader: status.leader.map(|leader| leader.0),
         term: status.term,
         last: status.last,
@@ -328,9 +334,27 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         version: admin.cluster.program().to_owned(),
         warnings,
         storage: storage.ok(),
+        last_backup: admin.last_backup(),
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),
     })
+}
+
+async fn storage_status(
+    admin: &Admin,
+    hellos: &Hellos,
+) -> Result<storage_store::Status, NodeError> {
+    let store = admin.store.clone();
+    let answering = hellos.keys().copied().collect();
+    // A task of its own finishes a slow count, which the next request then finds done.
+    let counting = tokio::spawn(async move { store.status(&answering).await });
+    in_time(async { counting.await.map_err(|error| NodeError::new(ErrorCode::Internal, error))? })
+        .await
+}
+
+async fn in_time<T>(read: impl Future<Output = Result<T, NodeError>>) -> Result<T, NodeError> {
+    let late = |_| NodeError::new(ErrorCode::NodeOverloaded, "the rows were not read in time");
+    tokio::time::timeout(ROWS_READ_WITHIN, read).await.map_err(late)?
 }
 
 /// What an operator is to do while a node knows no leader.
@@ -450,32 +474,6 @@ async fn raise(
 
 async fn jobs(State(admin): Shared) -> Json<Jobs> {
     Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() })
-}
-
-/// A backup. It is written to disk first, as fast as the disk takes it, because the export keeps
-/// every row that changes meanwhile: a reader that stalls must not fill the disk.
-async fn backup(State(admin): Shared) -> Result<Response, Error> {
-    if admin.log.has_leader() {
-        // Without a leader, this node's rows are the best there is.
-        let _is_behind = tokio::time::timeout(CAUGHT_UP_WITHIN, admin.log.linearizable()).await;
-    }
-
-    let written = run_while_awaited(move |request| admin.write_backup(request)).await;
-    let file = match written {
-        Ok(Ok(file)) => tokio::fs::File::from_std(file),
-        Ok(Err(error)) => {
-            tracing::error!(%error, "the backup could not be written");
-            return Err(refused(ErrorCode::Internal, error.to_string(), Retry::Never));
-        }
-        Err(_) => return Err(Error::Internal),
-    };
-    let body = futures_util::stream::try_unfold(file, |mut file| async move {
-        let mut piece = Vec::with_capacity(PIECE_BYTES);
-        let read = (&mut file).take(PIECE_BYTES as u64).read_to_end(&mut piece).await?;
-        Ok::<_, io::Error>((read > 0).then(|| (Bytes::from(piece), file)))
-    });
-    let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
-    Ok((kind, Body::from_stream(body)).into_response())
 }
 
 pub(crate) fn unchanged(error: ChangeError) -> Error {

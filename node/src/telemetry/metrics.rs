@@ -4,16 +4,17 @@
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
-    sync::OnceLock,
+    sync::{Arc, OnceLock},
 };
 
 use anyhow::Context as _;
 use axum::{Router, routing::get};
-use cluster_admin::MetricsProbe;
+use cluster_admin::{FAULT_KINDS, MetricsProbe, Process};
 use cluster_raft::{Status, WRITE_BOUNDS_US};
 use live_origin::StreamRegistry;
 use mesh::Peers;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
+use platform_log::LogClient;
 use proto::level::Level;
 use rooms_control::NodeGauges;
 use rooms_webhooks::{WebhookCounts, Webhooks};
@@ -39,6 +40,7 @@ pub(crate) struct Metrics {
     shards: Vec<ShardHandle>,
     gauges: watch::Receiver<NodeGauges>,
     log: cluster_raft::ClusterHandle,
+    process: Arc<Process>,
     /// The data folder.
     data: PathBuf,
     /// Seconds since the Unix epoch.
@@ -52,6 +54,7 @@ impl Metrics {
         shards: &[ShardHandle],
         gauges: &watch::Receiver<NodeGauges>,
         log: &cluster_raft::ClusterHandle,
+        process: &Arc<Process>,
         data: &Path,
     ) -> Self {
         Self {
@@ -59,14 +62,20 @@ impl Metrics {
             shards: shards.to_vec(),
             gauges: gauges.clone(),
             log: log.clone(),
+            process: Arc::clone(process),
             data: data.to_owned(),
             started_at: log_time().as_secs(),
         }
     }
 
     /// The route `/metrics`.
-    pub(crate) fn router(self, webhooks: Webhooks, streams: StreamRegistry) -> Router {
-        let scrape = move || async move { self.render(webhooks.counts(), &streams) };
+    pub(crate) fn router(
+        self,
+        webhooks: Webhooks,
+        streams: StreamRegistry,
+        log: LogClient,
+    ) -> Router {
+        let scrape = move || async move { self.render(webhooks.counts(), &streams, &log) };
         Router::new().route("/metrics", get(scrape))
     }
 
@@ -83,9 +92,12 @@ impl Metrics {
     }
 
     /// Renders a scrape in Prometheus' text format.
-    fn render(&self, webhooks: WebhookCounts, streams: &StreamRegistry) -> String {
+    fn render(&self, webhooks: WebhookCounts, streams: &StreamRegistry, log: &LogClient) -> String {
         let mut scrape = self.collect(streams);
         collect_webhooks(&mut scrape, webhooks);
+        let backed_up_at = log.state().last_backup.map_or(0, |backup| backup.at.as_secs());
+        scrape.count("stoa_backup_last_success_timestamp_seconds", &[], backed_up_at);
+        self.collect_faults(&mut scrape);
         scrape.zero_missing_counters();
         scrape.to_string()
     }
@@ -123,6 +135,14 @@ impl Metrics {
     #[must_use]
     pub(crate) fn media_addresses(&self) -> Vec<SocketAddr> {
         self.shards.iter().map(|shard| shard.udp).collect()
+    }
+
+    fn collect_faults(&self, scrape: &mut Exposition) {
+        let faults = self.process.faults();
+        for kind in FAULT_KINDS {
+            let count = faults.iter().filter(|fault| fault.kind == kind).count();
+            scrape.count("stoa_data_faults", &[("kind", kind)], count as u64);
+        }
     }
 
     fn collect_disk(&self, scrape: &mut Exposition) {

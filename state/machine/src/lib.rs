@@ -6,7 +6,8 @@
 //! a domain.
 //!
 //! Codemap: `domain` the trait and the command encoding; `machine` dispatch by tag; `transaction`;
-//! `table` typed rows; `snapshot` the state kept in memory; then one module for each domain.
+//! `table` typed rows; `snapshot` the state kept in memory; `growth` what a full disk refuses; then
+//! one module for each domain.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
@@ -15,6 +16,7 @@ extern crate std;
 mod agent_model;
 mod agent_table;
 pub mod agents;
+pub mod backups;
 pub mod blobs;
 pub mod board;
 pub mod call_history;
@@ -30,6 +32,7 @@ pub mod doors;
 pub mod egress;
 pub mod files;
 pub mod forwarding;
+mod growth;
 pub mod ingress;
 pub mod jobs;
 pub mod joins;
@@ -64,6 +67,7 @@ pub use state_rooms::RestoreError;
 use self::machine::Registration;
 pub use self::{
     domain::{Domain, Tick, Unreadable, encode},
+    growth::Growth,
     machine::{Applied, Machine, due, rehearse},
     snapshot::State,
     table::{Table, key},
@@ -107,4 +111,5 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<doors::Doors>(),
     Registration::of::<chat_invitations::ChatInvitations>(),
     Registration::of::<reports::Reports>(),
+    Registration::of::<backups::Backups>(),
 ];

@@ -10,8 +10,13 @@ use serde::{Deserialize, Serialize};
 use state_rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 
 use crate::{
-    Transaction, agent_table::AgentTable, callbacks::Subscriptions, door_table::DoorTable,
-    jobs::JobTable, table,
+    Transaction,
+    agent_table::AgentTable,
+    backups::{self, StoredBackup},
+    callbacks::Subscriptions,
+    door_table::DoorTable,
+    jobs::JobTable,
+    table,
 };
 
 /// Row of [`Position`].
@@ -49,6 +54,8 @@ pub struct State {
     pub agents: AgentTable,
     /// Locks, waiting rooms and breakout rooms.
     pub doors: DoorTable,
+    /// The last backup that was reported as stored.
+    pub last_backup: Option<StoredBackup>,
     position: Position,
 }
 
@@ -88,7 +95,18 @@ impl State {
         let (jobs, callbacks) = (JobTable::read(view), Subscriptions::read(view));
         let agents = AgentTable::read(view);
         let doors = DoorTable::read(view);
-        Ok(Self { rooms, egresses, ingresses, jobs, callbacks, agents, doors, position })
+        let last_backup = backups::last(view);
+        Ok(Self {
+            rooms,
+            egresses,
+            ingresses,
+            jobs,
+            callbacks,
+            agents,
+            doors,
+            last_backup,
+            position,
+        })
     }
 }
 

@@ -4,15 +4,19 @@
 //! chat bring their own routes, rights and rows.
 //!
 //! Codemap: [`disk`] local files and free space; [`Bucket`] S3; [`RangeRequest`] partial and
-//! conditional responses; [`tus`] uploads; [`permissions`] who else may read files.
+//! conditional responses; [`tus`] uploads; [`permissions`] who else may read files; [`Hashed`]
+//! checksums of what passes; [`checked`] verified ranges.
 
 mod bucket;
+pub mod checked;
 pub mod disk;
 mod download;
+mod hashed;
 pub mod permissions;
 pub mod tus;
 
 pub use self::{
-    bucket::{Addressing, Bucket, Listed, ListingPage, S3},
+    bucket::{Addressing, Bucket, ForeignBucket, Listed, ListingPage, OwnCluster, Ownership, S3},
     download::RangeRequest,
+    hashed::Hashed,
 };

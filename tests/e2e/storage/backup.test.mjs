@@ -2,16 +2,22 @@
 
 import { strict as assert } from "node:assert";
 import { randomBytes } from "node:crypto";
-import { readdir, rm, writeFile } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken, ok } from "../../harness/chat.mjs";
 import { download } from "../../harness/files.mjs";
 import { loseDisk } from "../../harness/join.mjs";
+import { stoa } from "../../harness/cluster.mjs";
 import { scenario } from "../../harness/scenario.mjs";
+import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
 import { until } from "../../harness/wait.mjs";
 import { Store } from "../live/kit/store.mjs";
 import { assertServed, attempt, copiesIn, damage, dataOf, fetchFile, form, joinAt, machines, storeAsset, storeFile, whole } from "./kit.mjs";
+
+/** The key pair of age's own tests. */
+const PUBLIC_KEY = "age1t7rxyev2z3rw82stdlrrepyc39nvn86l5078zqkf5uasdy86jp6svpy7pa";
+const SECRET_KEY = "AGE-SECRET-KEY-1GQ9778VQXMMJVE8SK7J6VT8UJ4HDQAJUVSFCWCM02D8GEWQ72PVQ2Y5J33";
 
 async function succeeds(args, env) {
   const { code, printed } = await attempt(args, env);
@@ -59,6 +65,8 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await fails(["backup", "--check", folder], new RegExp(`${stored[2].file}: it has a wrong checksum`));
   const [args, env] = restoring(folder, restored);
   await fails(args, /1 file cannot be restored/, env);
+  await fails(["serve", "--data", dataOf(restored)], /restore into this folder has not finished/, env);
+  await fails(["backup", "--url", old[0].http, "--to", folder, "--keep", "1"], /no older one was deleted/);
   await rm(copy);
   await backUp();
   assert.match(await succeeds(["backup", "--check", folder]), /is whole/);
@@ -75,6 +83,74 @@ scenario("one command backs up the bytes of all nodes, a second copies only what
   await whole(joiner);
   assert.deepEqual((await copiesIn(dataOf(joiner))).length, (await copiesIn(folder)).length);
   await assertServed([joiner], stored);
+  await succeeds(["backup", "--url", restored.http, "--to", folder]);
+});
+
+scenario("a removed node gives only a marked backup, and rows or lists that are not a backup's own are named", {}, async ({ later }) => {
+  const cluster = later(await machines(3));
+  const [first, removed, restored] = cluster.all;
+  const folder = join(cluster.dir, "backup");
+  const backup = (node, ...flags) => ["backup", "--url", node.http, "--to", folder, ...flags];
+  const ownFiles = async () => (await readdir(join(folder, "rows"))).sort().map((name) => join(folder, "rows", name));
+  await form([first, removed]);
+  await succeeds(backup(removed));
+  await succeeds(backup(removed));
+  assert.match(await succeeds(["backup", "--check", folder]), /cluster [0-9a-f]{32}, up to entry \d+, sum [0-9a-f]{16}, confirmed/);
+  assert.match(await cluster.status(first), /^last backup: \d+ h \d+ min ago/m);
+
+  const files = await ownFiles();
+  for (const [kind, file] of files.slice(3).entries()) {
+    const sound = await readFile(file);
+    const older = await readFile(files[kind]);
+    for (const damaged of [sound.subarray(0, -1), older].filter((bytes) => !bytes.equals(sound))) {
+      await writeFile(file, damaged);
+      await fails(["backup", "--check", folder], new RegExp(`${file}: .*name an older one`));
+      await fails(restoring(folder, restored)[0], new RegExp(`${file}: .*name an older one`));
+    }
+    await rm(file);
+    await fails(["backup", "--check", folder], new RegExp(`${file}: it is missing`));
+    await writeFile(file, sound);
+  }
+
+  await stoa("cluster", "remove", "--url", first.http, "--node", `${removed.id}`);
+  await until("the node to be refused", async () => (await attempt(backup(removed))).printed.includes("--without-leader"));
+  const before = await ownFiles();
+  const unconfirmed = /^warning: no leader has confirmed this backup/m;
+  assert.match(await succeeds(backup(removed, "--without-leader", "--keep", "1")), unconfirmed);
+  assert.deepEqual((await ownFiles()).slice(0, -3), before);
+  assert.match(await succeeds(["backup", "--check", folder]), unconfirmed);
+  assert.match(await succeeds(...restoring(folder, restored)), unconfirmed);
+});
+
+scenario("an encrypted backup goes to S3, is pruned and checked without its key, and restored with it", {}, async ({ later }) => {
+  const store = later(await Seaweed.start());
+  const aws = { AWS_ENDPOINT_URL_S3: store.url, AWS_REGION: "us-east-1", AWS_ACCESS_KEY_ID: "key", AWS_SECRET_ACCESS_KEY: "secret" };
+  const cluster = later(await machines(2, aws));
+  const [node, restored] = cluster.all;
+  const [location, identity] = [`s3://${BUCKET}/of/stoa`, join(cluster.dir, "backup.key")];
+  const backup = ["backup", "--url", node.http, "--to", location, "--keep", "1"];
+  await writeFile(identity, `# public key: ${PUBLIC_KEY}\n${SECRET_KEY}\n`);
+  await form([node]);
+
+  const [deleted, kept] = [await storeFile(node), await storeFile(node)];
+  await succeeds([...backup, "--encrypt-to", PUBLIC_KEY], aws);
+  await ok(node, "DELETE", `/files/${deleted.file}`, { token: backendToken() });
+  assert.match(await succeeds([...backup, "--encrypt-to", PUBLIC_KEY], aws), /^0 files .* new\n1 older backup and 1 file were deleted$/m);
+  await fails(backup, /is encrypted: give --encrypt-to/, aws);
+  const names = await store.keys("of/");
+  assert.equal(names.length, 6, `${names}`);
+  for (const name of names.filter((name) => !/\.(manifest|files|sha256)$/.test(name))) {
+    assert.match(`${await store.get(name)}`, /^age-encryption\.org\/v1\n/);
+  }
+
+  assert.match(await succeeds(["backup", "--check", location], aws), /is whole: its rows and 1 file are as they were written/);
+  const rows = `s3://${BUCKET}/${names.find((name) => name.includes(".backup."))}`;
+  assert.match(await succeeds(["backup", "--check", rows, "--identity", identity], aws), /is whole: its rows, and 1 file in chat/);
+  const [args, env] = restoring(location, restored);
+  await fails(args, /is encrypted: .* --identity/, env);
+  await succeeds([...args, "--identity", identity], env);
+  await restored.spawn();
+  await assertServed([restored], [kept]);
 });
 
 scenario("a backup of the rows alone says what it leaves out, and so does the node that is restored from it", {}, async ({ later }) => {

@@ -1,20 +1,16 @@
-//! Copying the objects that a folder of backups lacks, through any node.
+//! Copying the objects that a location of backups lacks, through any node.
 
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use axum::body::Bytes;
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use proto::level::Level;
 use reqwest::{Method, Response};
-use storage_io::disk;
 use storage_store::{Part, PartName};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{
-    folder::{Folder, move_into_place},
-    rows::Inventory,
-};
+use super::{encoding::Encoded, reader::SharedFile, rows::Inventory, writer::Writer};
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
     output::{Progress, megabytes, quantity},
@@ -110,19 +106,19 @@ pub(super) async fn has_unsaved_recordings(target: &Client) -> anyhow::Result<bo
     }
 }
 
-/// Copies the parts of an inventory that are not in the folder, and returns those that still are
+/// Copies the parts of an inventory that are not in the location, and returns those that still are
 /// not.
 ///
 /// # Errors
-/// The folder cannot be written.
+/// The location cannot be written.
 pub(super) async fn missing(
     target: &Client,
-    folder: &Folder,
+    writer: &Writer<'_>,
     inventory: &Inventory,
     copied: &mut Copied,
 ) -> anyhow::Result<Vec<Fault>> {
     let is_there = |part: &Part, name: &PartName| {
-        folder.object(name).metadata().is_ok_and(|file| file.len() == part.bytes)
+        writer.has(&SharedFile::of_part(name, part, writer.encoder.encoding()), part.bytes)
     };
     let wanted: Vec<_> =
         inventory.parts().filter(|(_, part, name)| !is_there(part, name)).collect();
@@ -130,7 +126,7 @@ pub(super) async fn missing(
     let mut faults = Vec::new();
     let mut failures = 0;
 
-    let copies = stream::iter(&wanted).map(|(_, part, name)| copy(target, folder, name, part));
+    let copies = stream::iter(&wanted).map(|(_, part, name)| copy(target, writer, name, part));
     let mut results = copies.buffered(CONCURRENT_MAX);
     for (done, (_, part, name)) in wanted.iter().enumerate() {
         progress.update(&format!("{done} of {} new files copied", wanted.len()));
@@ -154,14 +150,14 @@ pub(super) async fn missing(
     Ok(faults)
 }
 
-/// The outer error is of the folder's disk, and ends the backup.
+/// The outer error is of the location, and ends the backup.
 async fn copy(
     target: &Client,
-    folder: &Folder,
+    writer: &Writer<'_>,
     name: &PartName,
     part: &Part,
 ) -> anyhow::Result<Result<(), Cause>> {
-    let mut result = attempt(target, folder, name, part).await?;
+    let mut result = attempt(target, writer, name, part).await?;
     for _ in 1..ATTEMPTS_MAX {
         match result {
             Err(Cause::Damaged) => {
@@ -173,14 +169,14 @@ async fn copy(
             _ => break,
         }
         sleep(AGAIN_AFTER).await;
-        result = attempt(target, folder, name, part).await?;
+        result = attempt(target, writer, name, part).await?;
     }
     Ok(result)
 }
 
 async fn attempt(
     target: &Client,
-    folder: &Folder,
+    writer: &Writer<'_>,
     name: &PartName,
     part: &Part,
 ) -> anyhow::Result<Result<(), Cause>> {
@@ -189,18 +185,10 @@ async fn attempt(
         Err(cause) => return Ok(Err(cause)),
     };
 
-    let partial = folder.partial_object(name);
-    let path = folder.object(name);
-    let written = match disk::write_verified(&partial, pieces, &part.sha256).await {
-        Ok(()) => move_into_place(&partial, &path).await,
-        failed => disk::remove(&partial).await.and(failed),
-    };
-
-    match written {
-        Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(Err(Cause::Damaged)),
-        Err(error) if is_interruption(&error) => Ok(Err(Cause::Failed(error.to_string()))),
-        written => written.map(Ok).with_context(|| format!("writing {}", path.display())),
-    }
+    let file = SharedFile::of_part(name, part, writer.encoder.encoding());
+    let judge =
+        |arrived: &Encoded| (arrived.content == part.sha256).then_some(()).ok_or(Cause::Damaged);
+    writer.store(&file, pieces, judge).await
 }
 
 /// The answer to a download that has begun.
@@ -231,7 +219,7 @@ pub(super) fn pieces(answer: Response) -> impl Stream<Item = io::Result<Bytes>> 
     })
 }
 
-/// Tells a fault of the connection from one of the folder's disk.
+/// Tells a fault of the connection from one of the location.
 pub(super) fn is_interruption(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::ConnectionAborted
 }

@@ -5,8 +5,7 @@
 
 use std::{
     fs::File,
-    io::{self, BufReader},
-    os::unix::fs::FileTypeExt as _,
+    io::BufReader,
     path::{Path, PathBuf},
 };
 
@@ -16,10 +15,14 @@ use proto::id::NodeId;
 use state_machine::blobs::Place;
 use storage_io::{Bucket, disk};
 use storage_store::{Part, PartName, Settings, VolumeSettings, copy_path};
-use tempfile::NamedTempFile;
 
 use super::{
-    folder::{Folder, Source, move_into_place},
+    contents::{Contents, Source, introduce, read_rows_only},
+    encoding::Identities,
+    local_file::LocalFile,
+    location::move_into_place,
+    reader::{Flaw, Reader, SharedFile, Verified},
+    restore_mark::RestoreMark,
     rows::Inventory,
     show_faults,
     uploaded::UploadedRecordings,
@@ -29,6 +32,8 @@ use crate::output::{Progress, quantity, say};
 
 /// The node that a backup becomes.
 pub struct Restoration {
+    /// Its data folder.
+    pub data: PathBuf,
     /// The folder of its log, which must be empty.
     pub log: PathBuf,
     /// Its id, if one is configured.
@@ -39,73 +44,109 @@ pub struct Restoration {
     pub store: Settings,
     /// The bucket of its `live.store`.
     pub recordings_bucket: Option<Bucket>,
-    /// Whether to go on although the backup lacks bytes.
+    /// The keys of an encrypted backup.
+    pub identities: Identities,
+    /// Whether to go on although the backup is not whole.
     pub is_forced: bool,
 }
 
-/// Restores the newest backup of a folder, an older one by its file of rows, or a file of rows
-/// alone. The rows come last, so a restore that was interrupted can be repeated.
+/// Restores the newest backup of a location, an older one by its file of rows, or a file of rows
+/// alone. No node starts from the folder until that has finished, and it can be repeated.
 ///
 /// # Errors
 /// The node has data, the backup is not whole, or a disk or bucket does not take it.
-pub async fn restore(path: &Path, into: Restoration) -> anyhow::Result<()> {
-    let Restoration { log, node, member, store, recordings_bucket, is_forced } = into;
-    let piped = copy_of_pipe(path).with_context(|| format!("reading {}", path.display()))?;
-    let path = piped.as_ref().map_or(path, NamedTempFile::path);
-    let Source { rows, folder } = Source::find(path)?;
-    if log.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(StartError::NotEmpty(log)).context("restoring");
+pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
+    let source = Source::find(given, &into.identities).await?;
+    if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
+        return Err(StartError::NotEmpty(into.log)).context("restoring");
+    }
+    let (contents, reader) = open(source, &into).await?;
+    let rows = &contents.rows;
+    let node = cluster_raft::restored_id(rows.file.path(), into.node).context("restoring")?;
+
+    let mark = RestoreMark::set(&into.data).await?;
+    set_rows_aside(&into.log)?;
+    if let Some(reader) = &reader {
+        restore_files(reader, &contents, &into).await?;
     }
 
-    let node = cluster_raft::restored_id(&rows, node).context("restoring")?;
-    let inventory = Inventory::read(&rows).context("restoring")?;
-    if let Some(folder) = &folder {
-        let uploaded = UploadedRecordings::read(&rows)
-            .unwrap_or_else(|error| UploadedRecordings::unreadable(&error));
-        let mut faults = uploaded.restore(folder, recordings_bucket.as_ref()).await?;
-        faults.extend(restore_objects(folder, &inventory, &store).await?);
-
-        show_faults(&faults)?;
-        ensure!(
-            faults.is_empty() || is_forced,
-            "{} cannot be restored; with --force the rest is, and what is missing is lost",
-            quantity(faults.len(), "file")
-        );
-        say(&format!("{inventory}{} are restored{}", uploaded.as_clause(), but_for(faults.len())))?;
-    }
-
-    let restored = format!("{} is restored as node {}; start it", log.display(), node.0);
-    let backup = BufReader::new(File::open(&rows)?);
+    let backup = BufReader::new(File::open(rows.file.path())?);
+    let (log, member) = (into.log.clone(), into.member.clone());
     let rows_restored =
         tokio::task::spawn_blocking(move || cluster_raft::restore(backup, &log, node, member));
     rows_restored.await?.context("restoring")?;
+    mark.finish().await?;
 
-    if folder.is_none() && !inventory.objects().is_empty() {
+    if reader.is_none() && !rows.inventory.objects().is_empty() {
         warn(&format!(
-            "this backup has the rows only, and leaves out the bytes of {inventory}. They are lost unless they are in S3, or you copy the old nodes' stored/ folders into this node's"
+            "this backup has the rows only, and leaves out the bytes of {}. They are lost unless they are in S3, or you copy the old nodes' stored/ folders into this node's",
+            rows.inventory
         ));
     }
-    say(&restored)
+    say(&format!("{} is restored as node {}; start it", into.log.display(), node.0))
 }
 
-/// The rows are read several times, and a pipe gives them only once. `None`: it is no pipe.
-fn copy_of_pipe(path: &Path) -> io::Result<Option<NamedTempFile>> {
-    if !path.metadata().is_ok_and(|metadata| metadata.file_type().is_fifo()) {
-        return Ok(None);
+/// Reads the rows and lists before anything is written. A file of rows alone has no reader.
+async fn open(source: Source, into: &Restoration) -> anyhow::Result<(Contents, Option<Reader>)> {
+    let stored = match source {
+        Source::Stored(stored) => stored,
+        Source::RowsOnly(path) => {
+            let rows = read_rows_only(&path, &into.identities).await?;
+            let confirmed = rows.is_unconfirmed.then_some(false);
+            introduce(&path.display().to_string(), &rows.position, confirmed)?;
+            let uploaded = UploadedRecordings::default();
+            return Ok((Contents { rows, uploaded, faults: Vec::new() }, None));
+        }
+    };
+
+    let contents = stored.open().await?;
+    show_faults(&contents.faults)?;
+    ensure!(
+        contents.faults.is_empty() || into.is_forced,
+        "the backup is not whole; with --force its rows are restored as they are"
+    );
+    stored.introduce(&contents.rows.position, contents.rows.is_unconfirmed)?;
+    Ok((contents, Some(stored.reader)))
+}
+
+fn has_entries(folder: &Path) -> bool {
+    folder.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+}
+
+/// A restore that was interrupted at its very end has left whole rows. They are not deleted, since
+/// an older program, which does not know the mark, may have served from the folder.
+fn set_rows_aside(log: &Path) -> anyhow::Result<()> {
+    if has_entries(log) {
+        let aside = log.with_added_extension("set-aside");
+        let moving = || format!("moving {} to {}", log.display(), aside.display());
+        std::fs::rename(log, &aside).with_context(moving)?;
+        warn(&format!("the rows that were there are in {}; delete it", aside.display()));
     }
-
-    let mut copy = NamedTempFile::new()?;
-    io::copy(&mut File::open(path)?, copy.as_file_mut())?;
-    Ok(Some(copy))
+    Ok(())
 }
 
-fn but_for(faults: usize) -> String {
-    if faults == 0 { String::new() } else { format!(", but for {}", quantity(faults, "file")) }
+async fn restore_files(
+    reader: &Reader,
+    contents: &Contents,
+    into: &Restoration,
+) -> anyhow::Result<()> {
+    let (inventory, uploaded) = (&contents.rows.inventory, &contents.uploaded);
+    let mut faults = uploaded.restore(reader, into.recordings_bucket.as_ref()).await?;
+    faults.extend(restore_objects(reader, inventory, &into.store).await?);
+
+    show_faults(&faults)?;
+    let missing = quantity(faults.len(), "file");
+    ensure!(
+        faults.is_empty() || into.is_forced,
+        "{missing} cannot be restored; with --force the rest is, and what is missing is lost"
+    );
+    let but_for = if faults.is_empty() { String::new() } else { format!(", but for {missing}") };
+    say(&format!("{inventory}{} are restored{but_for}", uploaded.as_clause()))
 }
 
 /// Returns a line for each part that the backup lacks.
 async fn restore_objects(
-    folder: &Folder,
+    reader: &Reader,
     inventory: &Inventory,
     store: &Settings,
 ) -> anyhow::Result<Vec<String>> {
@@ -116,71 +157,78 @@ async fn restore_objects(
         progress.update(&format!("{} restored", quantity(done, "file")));
         let collection = object.id.collection();
         let volume = store.volume(collection);
-        let from = folder.object(&name);
+        let file = SharedFile::of_part(&name, part, &reader.encoding);
+        let key = name.to_string();
 
-        let is_restored = match (&object.place, &volume.bucket) {
-            (Place::Disks(_), _) => to_disk(&from, volume, &name, part).await,
-            (Place::Bucket, Some(bucket)) => to_bucket(&from, bucket, &name, part).await,
+        let restored = match (&object.place, &volume.bucket) {
+            (Place::Disks(_), _) => to_disk(reader, &file, volume, &name, part).await,
+            (Place::Bucket, Some(bucket)) => match bucket.len(&key).await {
+                Ok(bytes) if bytes == part.bytes => continue,
+                _ => to_bucket(reader, &file, bucket, &key).await,
+            },
             (Place::Bucket, None) => bail!(
                 "the backup has {} that were in S3: configure a bucket for them, which may be a new one",
                 collection.name()
             ),
         };
         // What was lost before the backup is no fault of it.
-        if !is_restored.with_context(|| format!("restoring {name}"))? && !object.is_lost {
-            faults.push(format!("{}: it is missing or damaged", from.display()));
+        if let Err(flaw) = restored.with_context(|| format!("restoring {name}"))?
+            && !object.is_lost
+        {
+            faults.push(cannot_restore(&reader.location.show(&file.key), &flaw));
         }
     }
     Ok(faults)
 }
 
-/// Says whether the node has a sound copy now.
 async fn to_disk(
-    from: &Path,
+    reader: &Reader,
+    file: &SharedFile,
     volume: &VolumeSettings,
     name: &PartName,
     part: &Part,
-) -> anyhow::Result<bool> {
+) -> Verified<()> {
     let to = copy_path(&volume.folder, name);
-    if is_sound(&to, part).await {
-        return Ok(true);
+    if disk::sha256(&to).await.is_ok_and(|sha256| sha256 == part.sha256) {
+        return Ok(Ok(()));
     }
-    let Ok(source) = tokio::fs::File::open(from).await else { return Ok(false) };
 
     let space = disk::check_space(&to, part.bytes, volume.reserve_bytes).await;
     space.with_context(|| format!("{} has no room beside its reserve", volume.folder.display()))?;
     let scratch = volume.folder.join("scratch");
     disk::create_folder(&scratch).await?;
 
-    let partial = scratch.join(name.to_string());
-    let pieces = disk::read(source, 0..part.bytes).await?;
-    match disk::write_verified(&partial, pieces, &part.sha256).await {
-        Err(error) if error.kind() == io::ErrorKind::InvalidData => return Ok(false),
-        written => written?,
+    let partial = LocalFile::Partial(scratch.join(name.to_string()));
+    let (reading, copy) = match reader.read(&file.key, File::create(partial.path())?).await? {
+        Ok(read) => read,
+        Err(flaw) => return Ok(Err(flaw)),
+    };
+    let verdict = reader.judge(file, reading).await?;
+    if verdict.is_ok() {
+        copy.sync_data()?;
+        move_into_place(partial.path(), &to).await?;
     }
-    move_into_place(&partial, &to).await?;
-    Ok(true)
+    Ok(verdict)
 }
 
-/// Says whether the bucket has the part now.
-async fn to_bucket(
-    from: &Path,
+/// Uploads a file of the backup as `name`, if it is sound.
+pub(super) async fn to_bucket(
+    reader: &Reader,
+    file: &SharedFile,
     bucket: &Bucket,
-    name: &PartName,
-    part: &Part,
-) -> anyhow::Result<bool> {
-    let key = name.to_string();
-    if bucket.len(&key).await.is_ok_and(|bytes| bytes == part.bytes) {
-        return Ok(true);
+    name: &str,
+) -> Verified<()> {
+    let (reading, content) = match reader.read_to_file(&file.key).await? {
+        Ok(read) => read,
+        Err(flaw) => return Ok(Err(flaw)),
+    };
+    let verdict = reader.judge(file, reading).await?;
+    if verdict.is_ok() {
+        bucket.put(name, tokio::fs::File::open(content.path()).await?).await?;
     }
-    if !is_sound(from, part).await {
-        return Ok(false);
-    }
-
-    bucket.put(&key, tokio::fs::File::open(from).await?).await?;
-    Ok(true)
+    Ok(verdict)
 }
 
-async fn is_sound(path: &Path, part: &Part) -> bool {
-    disk::sha256(path).await.is_ok_and(|sha256| sha256 == part.sha256)
+pub(super) fn cannot_restore(shown: &str, flaw: &Flaw) -> String {
+    format!("{shown}: {flaw}. Put a sound copy there, or restore another backup")
 }

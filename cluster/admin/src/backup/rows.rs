@@ -1,45 +1,67 @@
-//! The file of rows, and the objects that it names.
+//! The file of rows, whether it is current, and the objects that it names.
 
-use std::{fmt, fs::File, io::Write as _, path::Path};
+use std::{
+    fmt,
+    fs::File,
+    io::{self, Write as _},
+    os::unix::fs::FileExt as _,
+    path::Path,
+};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use reqwest::Method;
 use state_machine::objects::{self, Collection, Object, Part, PartName};
 
+use super::{encoding::Encoding, local_file::LocalFile, position::Position, reader::SharedFile};
 use crate::{
+    backup_routes::CONFIRMED_HEADER,
     client::Client,
+    model::Status,
     output::{Progress, megabytes, quantity},
 };
 
-/// A file of rows that has arrived whole.
-pub(super) struct Download {
-    pub(super) bytes: u64,
-    /// The last entry of the log that it covers.
-    pub(super) index: Option<u64>,
+/// Follows the end of rows that no leader has confirmed. It goes wherever the file is copied, and
+/// programs that do not know it stop reading before it.
+pub(super) const UNCONFIRMED_TRAILER: &[u8] = b"\nnot confirmed by a leader\n";
+
+/// A plain file of rows that was read to its end.
+pub(super) struct Rows {
+    pub(super) file: LocalFile,
+    pub(super) position: Position,
+    pub(super) inventory: Inventory,
+    pub(super) is_unconfirmed: bool,
 }
 
-impl Download {
-    pub(super) fn extent(&self) -> String {
-        self.index
-            .map_or_else(|| "up to nothing".to_owned(), |index| format!("up to entry {index}"))
+impl Rows {
+    pub(super) fn read(file: LocalFile) -> anyhow::Result<Self> {
+        // In this order, the rows of a later program are refused as such, and not as damaged.
+        let inventory = Inventory::read(file.path()).context("its rows cannot be read")?;
+        let summary = cluster_raft::describe(File::open(file.path())?).context("it is damaged")?;
+        let is_unconfirmed = ends_with_trailer(file.path())?;
+        Ok(Self { file, position: Position::of(&summary), inventory, is_unconfirmed })
     }
 }
 
-/// Writes a consistent snapshot of the rows to a file, which is removed if that fails.
-pub(super) async fn download(target: &Client, path: &Path) -> anyhow::Result<Download> {
-    let mut file = File::create(path).with_context(|| format!("making {}", path.display()))?;
-    let written = receive(target, &mut file, path).await;
-    if written.is_err() {
-        // Half a backup is worth nothing, and why it broke off is what there is to say.
-        let _stays = std::fs::remove_file(path);
-    }
-    written
-}
-
-async fn receive(target: &Client, file: &mut File, path: &Path) -> anyhow::Result<Download> {
+/// Takes a consistent snapshot of the rows.
+///
+/// # Errors
+/// It broke off, or no leader confirms it and `without_leader` is not set.
+pub(super) async fn download(
+    target: &Client,
+    into: LocalFile,
+    without_leader: bool,
+) -> anyhow::Result<Rows> {
+    let path = into.path().to_owned();
+    let mut file = File::create(&path).with_context(|| format!("making {}", path.display()))?;
     let progress = Progress::default();
     progress.update("the node is exporting its state");
-    let mut answer = target.ask(Method::GET, "/v1/backup", None, None).await?;
+
+    // Only the answer shows whether the node confirms backups itself, and by then it is too late to
+    // ask where the leader was.
+    let status_before = target.status().await;
+    let route = if without_leader { "/v1/backup?withoutLeader=true" } else { "/v1/backup" };
+    let mut answer = target.ask(Method::GET, route, None, None).await?;
+    let confirmed = answer.headers().get(CONFIRMED_HEADER).map(|value| value == "true");
 
     let mut bytes = 0_u64;
     while let Some(piece) = answer.chunk().await.context("the backup was interrupted")? {
@@ -49,21 +71,53 @@ async fn receive(target: &Client, file: &mut File, path: &Path) -> anyhow::Resul
     }
 
     progress.update("checking it");
-    file.sync_all()?;
-    let index = cluster_raft::verify(path).context("the backup is truncated")?;
-    Ok(Download { bytes, index })
+    let mut rows = Rows::read(into).context("the backup did not arrive whole")?;
+    let index = rows.position.index;
+    let is_confirmed = confirmed
+        .unwrap_or_else(|| status_before.is_ok_and(|status| has_caught_up(&status, index)));
+    if !is_confirmed {
+        ensure!(
+            without_leader,
+            "no leader confirms that the node at {} has every write. Ask another node, or take what this one has with --without-leader",
+            target.url
+        );
+        file.write_all(UNCONFIRMED_TRAILER)?;
+        rows.is_unconfirmed = true;
+    }
+    Ok(rows)
+}
+
+/// For nodes before 0.4.0, which send their rows however old: whether rows up to `index` have all
+/// that the leader had applied when the node reported `status`.
+pub(super) fn has_caught_up(status: &Status, index: u64) -> bool {
+    let member = |id: u16| status.nodes.iter().find(|node| node.node == id);
+    let (Some(leader), Some(_)) = (status.leader.and_then(member), member(status.node)) else {
+        return false;
+    };
+
+    let applied = if leader.node == status.node { status.applied } else { leader.applied };
+    // Programs without feature levels do not tell each other how far they are.
+    applied.map_or_else(|| leader.linked && status.level.is_none(), |applied| index >= applied)
+}
+
+fn ends_with_trailer(path: &Path) -> io::Result<bool> {
+    let file = File::open(path)?;
+    let mut end = [0; UNCONFIRMED_TRAILER.len()];
+    let Some(from) = file.metadata()?.len().checked_sub(end.len() as u64) else { return Ok(false) };
+    file.read_exact_at(&mut end, from)?;
+    Ok(end == UNCONFIRMED_TRAILER)
 }
 
 /// The objects that the rows of a backup need.
+#[derive(Default)]
 pub(super) struct Inventory(Vec<Object>);
 
 impl Inventory {
     /// Reads a file of rows to its end.
-    pub(super) fn read(path: &Path) -> anyhow::Result<Self> {
+    fn read(path: &Path) -> anyhow::Result<Self> {
         let prefixes = objects::row_prefixes();
         let is_wanted = |key: &[u8]| prefixes.iter().any(|prefix| key.starts_with(prefix));
-        let rows = cluster_raft::read_rows(path, is_wanted)
-            .with_context(|| format!("reading the backup {}", path.display()))?;
+        let rows = cluster_raft::read_rows(path, is_wanted)?;
 
         let pages =
             Collection::ALL.map(|collection| objects::page(&rows, collection, None, usize::MAX));
@@ -80,6 +134,10 @@ impl Inventory {
         self.0.iter().flat_map(|object| {
             object.parts.iter().map(move |part| (object, part, object.id.part(part.variant)))
         })
+    }
+
+    pub(super) fn shared_files(&self, encoding: &Encoding) -> impl Iterator<Item = SharedFile> {
+        self.parts().map(|(_, part, name)| SharedFile::of_part(&name, part, encoding))
     }
 }
 

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Api, problemOf } from "../../core/api";
 import { t } from "../../words/console";
-import { short } from "../kit/format";
+import { ago, short } from "../kit/format";
 import { usePolled } from "../kit/tab";
 import { baseOf, type Health, wordsOf } from "./model";
 
@@ -55,7 +55,7 @@ export function HealthLine({ health, problem, isOpen }: LineProps): JSX.Element 
   );
 }
 
-/** The cluster in five numbers. */
+/** The cluster in a few numbers. */
 export function Sums({ health }: { health: Health | undefined }): JSX.Element {
   const sums: [string, string | undefined][] = [
     [t("leader"), health && (health.leader === null ? t("none") : t("nodeNumber", { node: String(health.leader) }))],
@@ -63,6 +63,7 @@ export function Sums({ health }: { health: Health | undefined }): JSX.Element {
     [t("tabRooms"), health && short(health.rooms)],
     [t("participants"), health && short(health.participants)],
     [t("viewers"), health && short(health.viewers)],
+    [t("lastBackup"), health?.lastBackup ? ago(health.lastBackup.ageSeconds) : undefined],
   ];
 
   return (

@@ -34,6 +34,8 @@ export interface Health {
   rooms: number;
   participants: number;
   viewers: number;
+  /** Null if none is recorded; older nodes leave it out. */
+  lastBackup?: { ageSeconds: number } | null;
 }
 
 /** What a finding says and what to do. A kind that this page does not know keeps the server's English. */
@@ -55,6 +57,7 @@ export function wordsOf(finding: Finding): [text: string, action: string] {
     notReady: [t("notReady", { node, reason }), t("notReadyAction")],
     behind: [t("behind", { node, count }), t("behindAction")],
     mediaLinkDown: [t("mediaLinkDown", { node, peer: String(peer) }), t("mediaLinkDownAction")],
+    dataFault: [t("dataFault", { node, warning }), t("dataFaultAction")],
     diskFull: [t("diskFull", { node, free }), t("diskAction")],
     diskFilling: [t("diskFilling", { node, free }), t("diskAction")],
     filesExhausted: [t("filesExhausted", { node }), t("filesExhaustedAction")],

@@ -9,6 +9,14 @@ export function time(at: number | string | undefined): string {
   return ms === 0 ? "" : new Date(ms).toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" });
 }
 
+/** How long ago something was, in minutes, hours or days. */
+export function ago(seconds: number): string {
+  const hours = seconds / 3_600;
+  const words = new Intl.RelativeTimeFormat(locale(), { style: "short" });
+  if (hours < 1) return words.format(-Math.floor(seconds / 60), "minute");
+  return hours < 48 ? words.format(-Math.floor(hours), "hour") : words.format(-Math.floor(hours / 24), "day");
+}
+
 /** A number with about three digits. */
 export function short(value: number): string {
   const digits = value >= 100 && value < 10_000 ? { maximumFractionDigits: 0 } : value < 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 3 };

@@ -1,0 +1,292 @@
+//! `stoa backup`: making a backup of a running cluster.
+
+use std::{collections::BTreeMap, num::NonZeroUsize, path::Path, time::Duration};
+
+use anyhow::{Context as _, bail, ensure};
+use futures_util::stream;
+use reqwest::Method;
+use storage_io::disk;
+
+use super::{
+    UNCONFIRMED,
+    catalog::{Catalog, OwnFile},
+    contents::{Contents, Stored},
+    encoding::{Checksum, Encoder, Identities, checksum_text},
+    fetch::{self, Copied, Fault},
+    local_file::LocalFile,
+    location::{Location, PARTIAL, is_url},
+    lock::Lock,
+    manifest::Manifest,
+    position::{Break, Position},
+    prune::prune,
+    rows::{self, Rows},
+    show_faults,
+    uploaded::UploadedRecordings,
+    warn,
+    writer::Writer,
+};
+use crate::{
+    client::{ANSWER_WITHIN, Client},
+    model::BackupReport,
+    output::say,
+};
+
+/// How often the rows are taken before a backup settles for one that is not whole. Each time, only
+/// the objects since the last are copied, so each is over sooner.
+const ROUNDS_MAX: usize = 5;
+/// The pause between two rounds, in which a node may come back.
+const ROUND_AFTER: Duration = Duration::from_secs(1);
+
+/// How a backup is made.
+pub struct Options {
+    /// Its compression and encryption.
+    pub encoder: Encoder,
+    /// Whether to go on if no leader confirms that the node's rows are current.
+    pub without_leader: bool,
+    /// After a whole backup, all but so many are deleted, with the files that only those needed.
+    pub keep: Option<NonZeroUsize>,
+    /// Whether the recordings in the bucket of `live.store` are left out.
+    pub skips_uploaded: bool,
+}
+
+/// Writes the rows of a running node to a new file, and says which bytes that leaves out.
+///
+/// # Errors
+/// The node does not answer or refuses, the disk fails, or the backup broke off.
+pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyhow::Result<()> {
+    ensure!(!is_url(file), "the rows alone go to a local file: name a bucket with --to");
+    ensure!(!file.exists(), "{} exists; a backup does not overwrite another", file.display());
+
+    let partial = file.with_added_extension("part");
+    let (rows, encoded) = if options.encoder.encoding().is_plain() {
+        let into = LocalFile::Partial(partial.clone());
+        (rows::download(target, into, options.without_leader).await?, None)
+    } else {
+        let rows = rows::download(target, LocalFile::anonymous()?, options.without_leader).await?;
+        (rows, Some(LocalFile::Partial(partial.clone())))
+    };
+    if let Some(encoded) = &encoded {
+        let written = encode_rows(&rows, &options.encoder, encoded).await;
+        written.with_context(|| format!("making {}", partial.display()))?;
+    }
+    std::fs::File::open(&partial)?.sync_all()?;
+    std::fs::rename(&partial, file)?;
+    disk::sync_parent(file).await?;
+
+    let (bytes, index) = (file.metadata()?.len(), rows.position.index);
+    say(&format!("{}: {bytes} bytes, up to entry {index}", file.display()))?;
+    if rows.is_unconfirmed {
+        warn(UNCONFIRMED);
+    }
+    warn(&format!(
+        "this file has the rows only, and leaves out the bytes of {}; `stoa backup --to FOLDER` takes everything",
+        rows.inventory
+    ));
+    Ok(())
+}
+
+/// Adds a backup of rows and bytes to a folder or a bucket, and copies only the objects that it
+/// lacks.
+///
+/// # Errors
+/// The node does not answer or refuses, the location fails or is another cluster's, or some objects
+/// could not be copied.
+pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {
+    let location = Location::parse(to)?;
+    let lock = Lock::take(&location, target.clock.now()).await?;
+    let written = write_locked(target, &location, options).await;
+
+    if let Location::Folder(folder) = &location {
+        let _goes_with_the_next = disk::remove(&folder.join(PARTIAL)).await;
+    }
+    lock.release().await;
+    written
+}
+
+async fn write_locked(
+    target: &Client,
+    location: &Location,
+    options: &Options,
+) -> anyhow::Result<()> {
+    let catalog = Catalog::read(location).await?;
+    let is_encrypted = catalog.backups.last().is_some_and(|last| last.encoding.is_encrypted());
+    ensure!(
+        !is_encrypted || options.encoder.encoding().is_encrypted(),
+        "the newest backup in {} is encrypted: give --encrypt-to again, or use another location",
+        location.show("")
+    );
+    catalog.delete_unfinished().await?;
+
+    let writer = Writer::new(location, &options.encoder).await?;
+    let mut copied = Copied::default();
+    let contents = gather(target, &catalog, &writer, options, &mut copied).await?;
+    let name = catalog.next_name(target.clock.now());
+    commit(&catalog, &writer, &name, &contents).await?;
+
+    let Contents { rows, uploaded, faults } = contents;
+    let shown = location.show(&OwnFile::Rows.key(&name, options.encoder.encoding()));
+    let (index, inventory) = (rows.position.index, &rows.inventory);
+    say(&format!("{shown}: rows up to entry {index}, and {inventory}{}", uploaded.as_clause()))?;
+    let verb = if copied.files == 1 { "was" } else { "were" };
+    say(&format!("{copied} {verb} new"))?;
+    if rows.is_unconfirmed {
+        warn(&format!("{UNCONFIRMED}. No older backup is deleted for it"));
+    }
+
+    show_faults(&faults)?;
+    ensure!(faults.is_empty(), "the backup is not whole");
+    if rows.is_unconfirmed {
+        return Ok(());
+    }
+    if let Some(keep) = options.keep {
+        prune(location, &name, keep).await?;
+    }
+    if let Err(error) = report(target, &rows.position).await {
+        warn(&format!("the backup is stored, but the cluster has not recorded that: {error:#}"));
+    }
+    Ok(())
+}
+
+/// Takes the rows, and copies the shared files that the location lacks.
+async fn gather(
+    target: &Client,
+    catalog: &Catalog,
+    writer: &Writer<'_>,
+    options: &Options,
+    copied: &mut Copied,
+) -> anyhow::Result<Contents> {
+    let newest = newest_position(writer.location, catalog).await?;
+    let has_unsaved = fetch::has_unsaved_recordings(target).await?;
+    let mut round = 1;
+
+    // An object may be deleted between the rows and its turn. Later rows do not name it.
+    let (rows, faults) = loop {
+        // Rows that are to be encrypted never touch the location as they are.
+        let into = if writer.encoder.encoding().is_plain() {
+            writer.location.stage("rows")?
+        } else {
+            LocalFile::anonymous()?
+        };
+        let rows = rows::download(target, into, options.without_leader).await?;
+        if let Some((shown, newest)) = &newest {
+            check_successor(&rows.position, newest, shown)?;
+        }
+        let faults = fetch::missing(target, writer, &rows.inventory, copied).await?;
+
+        if round == ROUNDS_MAX || !faults.iter().any(Fault::may_pass) {
+            break (rows, faults);
+        }
+        round += 1;
+        tokio::time::sleep(ROUND_AFTER).await;
+    };
+
+    // Recordings move from the store to the bucket, so it is listed after the rows.
+    let mut uploaded = UploadedRecordings::new();
+    if !options.skips_uploaded {
+        uploaded.fetch(target, writer, copied).await?;
+    }
+    if has_unsaved {
+        let omission = "finished recordings may be missing: some were not in the store, as none are below feature level 4";
+        uploaded.omissions.push(omission.to_owned());
+    }
+
+    let faults = faults.iter().map(ToString::to_string).chain(uploaded.omissions.clone()).collect();
+    Ok(Contents { rows, uploaded, faults })
+}
+
+/// The newest backup that still tells whose it is. A damaged one must not prevent the next.
+async fn newest_position(
+    location: &Location,
+    catalog: &Catalog,
+) -> anyhow::Result<Option<(String, Position)>> {
+    for backup in catalog.backups.iter().rev() {
+        let stored = Stored::new(location, backup, &Identities::default());
+        if let Some(position) = stored.position().await? {
+            return Ok(Some((stored.show(OwnFile::Rows), position)));
+        }
+    }
+    Ok(None)
+}
+
+/// Refuses rows that do not continue the newest backup. They would take its place in a restore, and
+/// push the real backups out.
+fn check_successor(next: &Position, newest: &Position, shown: &str) -> anyhow::Result<()> {
+    let Err(cause) = next.continues(newest) else { return Ok(()) };
+    let what = match cause {
+        Break::Behind => format!(
+            "the cluster is at entry {}, but {shown} goes up to entry {}. Did the node start without its data?",
+            next.index, newest.index
+        ),
+        Break::OtherCluster => format!(
+            "the node belongs to {}, but {shown} is a backup of {}. Did the node start without its data?",
+            next.owner(),
+            newest.owner()
+        ),
+        Break::Forked(index) => format!(
+            "the cluster was restored from a backup up to entry {index}, and not from {shown}, which goes up to entry {}.",
+            newest.index
+        ),
+    };
+    bail!("{what} For another cluster, or after restoring an older backup, use a new folder")
+}
+
+/// Writes the backup's own files, after which it counts.
+pub(super) async fn commit(
+    catalog: &Catalog,
+    writer: &Writer<'_>,
+    name: &str,
+    contents: &Contents,
+) -> anyhow::Result<()> {
+    let Contents { rows, uploaded, .. } = contents;
+    let (location, encoding) = (writer.location, writer.encoder.encoding());
+    let mut checksums = BTreeMap::new();
+    catalog.begin(name).await?;
+
+    let key = OwnFile::Uploaded.key(name, encoding);
+    let staged = location.stage(&key)?;
+    let json = stream::iter([Ok(serde_json::to_vec(uploaded)?.into())]);
+    let encoded = writer.encoder.encode(json, staged.path()).await?;
+    location.put(&key, &staged).await?;
+    checksums.insert(key, hex::encode(encoded.stored));
+
+    let key = OwnFile::Rows.key(name, encoding);
+    if encoding.is_plain() {
+        checksums.insert(key.clone(), hex::encode(disk::sha256(rows.file.path()).await?));
+        location.put(&key, &rows.file).await?;
+    } else {
+        let staged = location.stage(&key)?;
+        checksums
+            .insert(key.clone(), hex::encode(encode_rows(rows, writer.encoder, &staged).await?));
+        location.put(&key, &staged).await?;
+
+        let key = OwnFile::Files.key(name, encoding);
+        let files = contents.shared_files(encoding);
+        let list: String = files.into_iter().map(|file| file.key + "\n").collect();
+        location.put_bytes(&key, list.as_bytes()).await?;
+        checksums.insert(key, checksum_text(list.as_bytes()));
+    }
+
+    let manifest = Manifest {
+        name: name.to_owned(),
+        position: rows.position.clone(),
+        confirmed: !rows.is_unconfirmed,
+        omissions: uploaded.omissions.len(),
+        supersedes: catalog.names_after(name),
+        checksums,
+    };
+    location.put_bytes(&OwnFile::Manifest.key(name, encoding), &manifest.to_bytes()?).await?;
+    catalog.finish(name).await
+}
+
+async fn encode_rows(rows: &Rows, encoder: &Encoder, into: &LocalFile) -> anyhow::Result<Checksum> {
+    let pieces = disk::read(tokio::fs::File::open(rows.file.path()).await?, 0..u64::MAX).await?;
+    Ok(encoder.encode(pieces, into.path()).await.context("encoding the rows")?.stored)
+}
+
+/// Tells the cluster that it has a backup. Below feature level 5 it has no id, and keeps no record.
+async fn report(target: &Client, position: &Position) -> anyhow::Result<()> {
+    let Some(cluster) = position.cluster.clone() else { return Ok(()) };
+    let body = serde_json::to_vec(&BackupReport { cluster, index: position.index })?;
+    target.ask(Method::POST, "/v1/backup/stored", Some(body), Some(ANSWER_WITHIN)).await?;
+    Ok(())
+}

@@ -1,0 +1,102 @@
+//! `--keep`: deleting older backups, and the files that only they needed. It needs no secret key.
+
+use std::{collections::BTreeSet, num::NonZeroUsize};
+
+use anyhow::{Context as _, ensure};
+use storage_store::PartName;
+
+use super::{
+    catalog::{Backup, Catalog},
+    contents::Stored,
+    encoding::{Encoding, Identities},
+    location::Location,
+    reader::{CHECKSUM_SUFFIX, SharedFile},
+    show_faults,
+    uploaded::is_recording_name,
+    warn,
+    writer::list_shared,
+};
+use crate::output::{quantity, say};
+
+const NOT_WHOLE: &str = "the new backup is not whole, so no older one was deleted";
+
+/// Deletes all but the newest backups, of which `newest` was just made.
+pub(super) async fn prune(
+    location: &Location,
+    newest: &str,
+    keep: NonZeroUsize,
+) -> anyhow::Result<()> {
+    let catalog = Catalog::read(location).await?;
+    let stored = |backup: &Backup| Stored::new(location, backup, &Identities::default());
+    let (new, mut old): (Vec<Stored>, Vec<Stored>) =
+        catalog.backups.iter().map(stored).partition(|stored| stored.backup.name == newest);
+    let new = new.first().context(NOT_WHOLE)?;
+    let kept = old.split_off(old.len().saturating_sub(keep.get() - 1));
+
+    let files = new.needs().await.context(NOT_WHOLE)?;
+    if !old.is_empty() {
+        let faults = new.verify_as_stored(&to_verify(location, &files, &old).await).await?;
+        show_faults(&faults)?;
+        ensure!(faults.is_empty(), NOT_WHOLE);
+    }
+
+    // The rows go first, so that no backup is left that lacks its objects.
+    for stored in &old {
+        catalog.delete(&stored.backup.name).await?;
+    }
+    let deleted = match needed_by(&kept).await {
+        Ok(mut needed) => {
+            needed.extend(files.into_iter().map(|file| file.key));
+            delete_all_but(location, &needed).await?
+        }
+        Err(error) => {
+            warn(&format!("no file is deleted while a kept backup cannot be read: {error:#}"));
+            0
+        }
+    };
+
+    let backups = quantity(old.len(), "older backup");
+    say(&format!("{backups} and {} were deleted", quantity(deleted, "file")))
+}
+
+/// The files of the new backup that are read before the `old` ones go: in a folder, all.
+///
+/// Reading from a bucket is paid for. So there, a file that all old backups need too is left out:
+/// if it is damaged, none of them is whole either.
+async fn to_verify(location: &Location, files: &[SharedFile], old: &[Stored]) -> Vec<SharedFile> {
+    if matches!(location, Location::Folder(_)) {
+        return files.to_vec();
+    }
+
+    let mut common: BTreeSet<String> = files.iter().map(|file| file.key.clone()).collect();
+    for stored in old {
+        let needed = needed_by(std::slice::from_ref(stored)).await.unwrap_or_default();
+        common.retain(|key| needed.contains(key));
+    }
+    files.iter().filter(|file| !common.contains(&file.key)).cloned().collect()
+}
+
+async fn needed_by(backups: &[Stored]) -> anyhow::Result<BTreeSet<String>> {
+    let mut keys = BTreeSet::new();
+    for stored in backups {
+        keys.extend(stored.needs().await?.into_iter().map(|file| file.key));
+    }
+    Ok(keys)
+}
+
+/// Says how many files it has deleted, not counting their checksums. What no backup can have
+/// written stays.
+async fn delete_all_but(location: &Location, needed: &BTreeSet<String>) -> anyhow::Result<usize> {
+    let mut deleted = 0;
+    for key in list_shared(location).await?.into_keys() {
+        let file = key.strip_suffix(CHECKSUM_SUFFIX).unwrap_or(&key);
+        let (name, _) = Encoding::split(file.rsplit('/').next().unwrap_or_default());
+        let is_ours = name.parse::<PartName>().is_ok() || is_recording_name(name);
+
+        if is_ours && !needed.contains(file) {
+            location.delete(&key).await?;
+            deleted += usize::from(file == key);
+        }
+    }
+    Ok(deleted)
+}

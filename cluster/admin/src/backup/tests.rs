@@ -1,0 +1,225 @@
+//! Tests of locations without a node. Their rows are a text, so they need no cluster;
+//! `tests/e2e/storage/backup.test.mjs` has real ones.
+
+use std::{fs, io::Read as _, num::NonZeroUsize, path::PathBuf};
+
+use age::{secrecy::ExposeSecret as _, x25519};
+use futures_util::stream;
+use proto::time::LogTime;
+use serde_json::json;
+use tempfile::TempDir;
+
+use super::{
+    catalog::Catalog,
+    contents::{Contents, Source},
+    create::commit,
+    encoding::{Encoder, Identities},
+    local_file::LocalFile,
+    location::Location,
+    lock::Lock,
+    position::tests::at,
+    prune::prune,
+    reader::{Flaw, Reader},
+    restore_mark::{RestoreMark, refuse_unfinished_restore},
+    rows::{Inventory, Rows, has_caught_up},
+    uploaded::{UploadedRecordings, shared_file},
+    writer::Writer,
+};
+use crate::model::UploadedRecording;
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// A folder of encrypted backups.
+struct Vault {
+    folder: TempDir,
+    location: Location,
+    key: x25519::Identity,
+    encoder: Encoder,
+}
+
+impl Vault {
+    fn new() -> Self {
+        let (folder, key) = (TempDir::new().unwrap(), x25519::Identity::generate());
+        let encoder = Encoder::new(false, &[key.to_public().to_string()]).unwrap();
+        Self { location: Location::Folder(folder.path().into()), folder, key, encoder }
+    }
+
+    /// Adds a backup with recordings whose names are their bytes, and returns its name.
+    async fn add(&self, hour: u64, recordings: &[&'static str]) -> String {
+        let now = LogTime(hour * HOUR_MS);
+        let _lock = Lock::take(&self.location, now).await.unwrap();
+        let writer = Writer::new(&self.location, &self.encoder).await.unwrap();
+        let mut uploaded = UploadedRecordings::new();
+        for name in recordings {
+            let file = shared_file(&recording(name), self.encoder.encoding());
+            if !writer.has(&file, 0) {
+                let pieces = stream::iter([Ok((*name).into())]);
+                assert!(writer.store(&file, pieces, |_| Ok(())).await.unwrap().is_ok());
+            }
+            uploaded.recordings.push(recording(name));
+        }
+
+        let file = LocalFile::anonymous().unwrap();
+        fs::write(file.path(), "secret rows").unwrap();
+        let (position, inventory) = (at(Some("a"), 7), Inventory::default());
+        let rows = Rows { file, position, inventory, is_unconfirmed: false };
+        let catalog = Catalog::read(&self.location).await.unwrap();
+        let name = catalog.next_name(now);
+        let contents = Contents { rows, uploaded, faults: Vec::new() };
+        commit(&catalog, &writer, &name, &contents).await.unwrap();
+        name
+    }
+
+    async fn names(&self) -> Vec<String> {
+        let catalog = Catalog::read(&self.location).await.unwrap();
+        catalog.backups.into_iter().map(|backup| backup.name).collect()
+    }
+
+    async fn is_whole(&self) -> bool {
+        let source = Source::find(self.folder.path(), &Identities::default()).await;
+        let Ok(Source::Stored(newest)) = source else { return false };
+        let Ok(files) = newest.needs().await else { return false };
+        newest.verify_as_stored(&files).await.unwrap().is_empty()
+    }
+
+    async fn files(&self, below: &str) -> Vec<PathBuf> {
+        let keys = self.location.list(below).await.unwrap().into_keys();
+        keys.map(|key| self.folder.path().join(key)).collect()
+    }
+
+    fn key_of(&self, name: &str) -> String {
+        shared_file(&recording(name), self.encoder.encoding()).key
+    }
+}
+
+fn recording(name: &str) -> UploadedRecording {
+    UploadedRecording { name: name.into(), bytes: name.len() as u64, tag: String::new() }
+}
+
+#[tokio::test]
+async fn a_file_is_zstd_within_age_and_opens_only_with_its_key() {
+    let vault = Vault::new();
+    vault.add(1, &["secret talk"]).await;
+    for file in [vault.files("rows").await, vault.files("uploaded").await].concat() {
+        assert!(!String::from_utf8_lossy(&fs::read(file).unwrap()).contains("secret"));
+    }
+
+    let key = vault.key_of("secret talk");
+    let compressed = age::decrypt(&vault.key, &fs::read(vault.folder.path().join(&key)).unwrap());
+    let mut text = String::new();
+    zstd::Decoder::new(&compressed.unwrap()[..]).unwrap().read_to_string(&mut text).unwrap();
+    assert_eq!(text, "secret talk");
+
+    let stranger = x25519::Identity::generate().to_string();
+    let identities = Identities::parse(stranger.expose_secret()).unwrap();
+    let encoding = vault.encoder.encoding().clone();
+    let reader = Reader { location: vault.location.clone(), encoding, identities };
+    let (reading, _) = reader.read(&key, Vec::new()).await.unwrap().unwrap();
+    assert!(matches!(reading.content, Err(Flaw::WrongKey)));
+}
+
+#[test]
+fn a_secret_key_in_the_place_of_a_public_one_is_not_printed() {
+    let secret = x25519::Identity::generate().to_string().expose_secret().to_owned();
+    let refusal = Encoder::new(false, std::slice::from_ref(&secret)).err().unwrap();
+    assert!(!format!("{refusal:#}").contains(&secret));
+}
+
+#[tokio::test]
+async fn any_file_that_is_changed_cut_missing_or_swapped_is_noticed_without_the_key() {
+    let (vault, other) = (Vault::new(), Vault::new());
+    vault.add(1, &["one", "two"]).await;
+    other.add(2, &["three", "four"]).await;
+    let mut pairs = Vec::new();
+    for below in ["rows", "uploaded"] {
+        pairs.extend(vault.files(below).await.into_iter().zip(other.files(below).await));
+    }
+    assert_eq!(pairs.len(), 8);
+
+    for (file, foreign) in pairs {
+        let sound = fs::read(&file).unwrap();
+        let mut flipped = sound.clone();
+        flipped[sound.len() / 2] ^= 1;
+        for damaged in [flipped, sound[..sound.len() - 1].to_vec(), fs::read(foreign).unwrap()] {
+            fs::write(&file, damaged).unwrap();
+            assert!(!vault.is_whole().await, "{}", file.display());
+        }
+
+        fs::remove_file(&file).unwrap();
+        assert!(!vault.is_whole().await, "{}", file.display());
+        fs::write(&file, sound).unwrap();
+        assert!(vault.is_whole().await);
+    }
+}
+
+#[tokio::test]
+async fn pruning_needs_no_key_and_deletes_nothing_for_a_damaged_backup() {
+    let vault = Vault::new();
+    vault.add(1, &["old", "shared"]).await;
+    let newest = vault.add(2, &["shared"]).await;
+    let shared = vault.folder.path().join(vault.key_of("shared"));
+    let sound = fs::read(&shared).unwrap();
+
+    fs::write(&shared, "rot").unwrap();
+    assert!(prune(&vault.location, &newest, NonZeroUsize::MIN).await.is_err());
+    assert_eq!((vault.names().await.len(), vault.files("uploaded").await.len()), (2, 4));
+
+    fs::write(&shared, sound).unwrap();
+    prune(&vault.location, &newest, NonZeroUsize::MIN).await.unwrap();
+    assert_eq!(vault.names().await, [newest]);
+    assert_eq!((vault.files("rows").await.len(), vault.files("uploaded").await.len()), (4, 2));
+    assert!(vault.is_whole().await);
+}
+
+#[tokio::test]
+async fn the_newest_backup_is_the_last_that_was_finished_whatever_the_clock_said() {
+    let vault = Vault::new();
+    let mut made = Vec::new();
+    for hour in [1, 9, 2, 2, 3] {
+        made.push(vault.add(hour, &[]).await);
+    }
+    assert_eq!(vault.names().await, made);
+
+    let _lock = Lock::take(&vault.location, LogTime(0)).await.unwrap();
+    let catalog = Catalog::read(&vault.location).await.unwrap();
+    catalog.begin(&made.pop().unwrap()).await.unwrap();
+    assert_eq!(vault.names().await, made);
+    Catalog::read(&vault.location).await.unwrap().delete_unfinished().await.unwrap();
+    assert_eq!(vault.files("rows").await.len(), 4 * made.len());
+}
+
+#[tokio::test]
+async fn a_folder_is_refused_from_the_beginning_of_a_restore_until_one_finishes() {
+    let data = TempDir::new().unwrap();
+    let interrupted = RestoreMark::set(data.path()).await.unwrap();
+    assert!(RestoreMark::set(data.path()).await.is_err());
+    drop(interrupted);
+    assert!(refuse_unfinished_restore(data.path()).is_err());
+
+    RestoreMark::set(data.path()).await.unwrap().finish().await.unwrap();
+    refuse_unfinished_restore(data.path()).unwrap();
+}
+
+#[test]
+fn rows_of_an_older_node_are_current_if_they_reach_what_its_leader_had_applied() {
+    let is_current = |asked: u16, leader: Option<u16>, leaders_applied: Option<u64>| {
+        let node = |id: u16, applied: Option<u64>| {
+            json!({
+                "node": id, "address": "", "http": "", "role": "voter", "leads": false,
+                "linked": true, "applied": applied,
+            })
+        };
+        let status = json!({
+            "node": asked, "leader": leader, "term": 1, "logBytes": 0, "storeBytes": 0,
+            "nodes": [node(1, leaders_applied), node(2, Some(3))],
+            "level": { "current": 4, "highest": 4 },
+        });
+        has_caught_up(&serde_json::from_value(status).unwrap(), 50)
+    };
+
+    assert!(is_current(2, Some(1), Some(50)));
+    assert!(!is_current(2, Some(1), Some(51)), "behind");
+    assert!(!is_current(2, Some(1), None), "the leader does not answer");
+    assert!(!is_current(2, None, Some(50)), "no leader");
+    assert!(!is_current(3, Some(1), Some(50)), "removed");
+}

@@ -1,0 +1,89 @@
+//! Writing the files that the backups of a location share.
+
+use std::{cell::RefCell, collections::BTreeMap, io};
+
+use anyhow::Context as _;
+use axum::body::Bytes;
+use futures_util::Stream;
+use storage_store::Collection;
+
+use super::{
+    encoding::{Encoded, Encoder},
+    fetch::{Cause, is_interruption},
+    location::Location,
+    reader::SharedFile,
+    uploaded::UPLOADED,
+};
+
+/// A locked location, and how new files in it are encoded.
+pub(super) struct Writer<'a> {
+    pub(super) location: &'a Location,
+    pub(super) encoder: &'a Encoder,
+    /// The sizes of the shared files that are there.
+    present: RefCell<BTreeMap<String, u64>>,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) async fn new(location: &'a Location, encoder: &'a Encoder) -> anyhow::Result<Self> {
+        Ok(Self { location, encoder, present: list_shared(location).await?.into() })
+    }
+
+    /// Whether a file is there, as far as a listing tells.
+    pub(super) fn has(&self, file: &SharedFile, content_bytes: u64) -> bool {
+        let size_of = |key: &str| self.present.borrow().get(key).copied();
+        let is_plain = self.encoder.encoding().is_plain();
+        let is_there = size_of(&file.key).is_some_and(|bytes| !is_plain || bytes == content_bytes);
+
+        let checksum_bytes = file.checksum_line(&[0; 32]).len() as u64;
+        is_there && file.checksum_key().is_none_or(|key| size_of(&key) == Some(checksum_bytes))
+    }
+
+    /// Stores a download, unless `judge` rejects what has arrived. The outer error is of the
+    /// location, and ends the backup.
+    pub(super) async fn store(
+        &self,
+        file: &SharedFile,
+        pieces: impl Stream<Item = io::Result<Bytes>>,
+        judge: impl FnOnce(&Encoded) -> Result<(), Cause>,
+    ) -> anyhow::Result<Result<(), Cause>> {
+        let staged = self.location.stage(&file.key)?;
+        let encoded = match self.encoder.encode(pieces, staged.path()).await {
+            Err(error) if is_interruption(&error) => {
+                return Ok(Err(Cause::Failed(error.to_string())));
+            }
+            other => other.with_context(|| format!("writing {}", self.location.show(&file.key)))?,
+        };
+        if let Err(cause) = judge(&encoded) {
+            return Ok(Err(cause));
+        }
+
+        // The checksum comes last, so an interruption leaves a file that is copied again.
+        let checksum_key = file.checksum_key();
+        if let Some(stale) = checksum_key.as_ref().filter(|key| self.is_listed(key)) {
+            self.location.delete(stale).await?;
+        }
+        let bytes = staged.path().metadata()?.len();
+        self.location.put(&file.key, &staged).await?;
+        self.present.borrow_mut().insert(file.key.clone(), bytes);
+
+        if let Some(key) = checksum_key {
+            let line = file.checksum_line(&encoded.stored);
+            self.location.put_bytes(&key, line.as_bytes()).await?;
+            self.present.borrow_mut().insert(key, line.len() as u64);
+        }
+        Ok(Ok(()))
+    }
+
+    fn is_listed(&self, key: &str) -> bool {
+        self.present.borrow().contains_key(key)
+    }
+}
+
+/// The keys and sizes of all that lies where shared files do.
+pub(super) async fn list_shared(location: &Location) -> anyhow::Result<BTreeMap<String, u64>> {
+    let mut files = location.list(UPLOADED).await?;
+    for collection in Collection::ALL {
+        files.extend(location.list(&format!("{}/stored", collection.name())).await?);
+    }
+    Ok(files)
+}

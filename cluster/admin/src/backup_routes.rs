@@ -1,0 +1,141 @@
+//! `GET /v1/backup` and `POST /v1/backup/stored`: the rows of a backup, and the record of the last.
+
+use std::{
+    fs::File,
+    io::{self, BufWriter, Seek as _, SeekFrom, Write as _},
+    sync::{Arc, Weak},
+};
+
+use axum::{
+    body::{Body, Bytes},
+    extract::{Query, State, rejection::QueryRejection},
+    http::StatusCode,
+    response::{IntoResponse as _, Response},
+};
+use platform_http::Error;
+use proto::error::{ErrorCode, Retry};
+use serde::Deserialize;
+use state_machine::backups::{Backups, Command, StoredBackup};
+use storage_io::disk::WithinReserve;
+use storage_store::Collection;
+use tokio::io::AsyncReadExt as _;
+
+use crate::{
+    Admin,
+    cancellation::{WhileAwaited, run_while_awaited},
+    model::{BackupReport, LastBackup},
+    routes::{RETRY_AFTER, refused},
+};
+
+/// `true` if the rows have every write that was acknowledged before the request. Nodes before 0.4.0
+/// do not send it.
+pub(crate) const CONFIRMED_HEADER: &str = "x-stoa-backup-confirmed";
+/// Bytes of one piece.
+const PIECE_BYTES: usize = 1 << 18;
+
+/// The query of a backup.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct BackupQuery {
+    /// Sends the rows even if no leader confirms them.
+    #[serde(default)]
+    without_leader: bool,
+}
+
+impl Admin {
+    /// The last backup that was reported as stored.
+    pub(crate) fn last_backup(&self) -> Option<LastBackup> {
+        let StoredBackup { at, index } = self.log.state().last_backup?;
+        let age_seconds = self.cluster.now().as_secs().saturating_sub(at.as_secs());
+        Some(LastBackup { at: at.0, age_seconds, index })
+    }
+
+    /// Catches up with the leader. The error says why this node's rows may lack something.
+    async fn confirm_rows(&self) -> Result<(), String> {
+        let caught_up = self.cluster.linearizable().await;
+
+        // A leader also answers a node that it has removed.
+        if !self.cluster.members().contains(&self.cluster.node()) {
+            return Err("it is no member of a cluster".into());
+        }
+        if let Some(fault) = self.cluster.reason_to_stand_aside() {
+            return Err(format!("it stands aside ({})", fault.to_string().trim_end_matches('.')));
+        }
+        caught_up.map_err(|_| "it has not caught up with a leader".into())
+    }
+
+    /// Writes a backup to a file without a name, at its beginning again.
+    fn write_backup(&self, request: Weak<()>) -> anyhow::Result<File> {
+        let mut file = tempfile::tempfile_in(&self.data)?;
+        // A backup is most needed when the disk is nearly full, so it may use half of the reserve.
+        let reserve_bytes = self.store.volume(Collection::Files).reserve_bytes() / 2;
+        let mut out = BufWriter::new(WithinReserve::new(&mut file, &self.data, reserve_bytes));
+        self.cluster.snapshot_to(WhileAwaited { into: &mut out, request })?;
+        out.flush()?;
+        drop(out);
+        file.seek(SeekFrom::Start(0))?;
+        Ok(file)
+    }
+}
+
+/// The rows. They are written to disk first, as fast as the disk takes them, because the export
+/// keeps every row that changes meanwhile: a reader that stalls must not fill the disk.
+pub(crate) async fn rows(
+    State(admin): State<Arc<Admin>>,
+    query: Result<Query<BackupQuery>, QueryRejection>,
+) -> Result<Response, Error> {
+    let Query(query) = query.map_err(|error| malformed(error.body_text()))?;
+    let confirmed = admin.confirm_rows().await;
+    if let (Err(cause), false) = (&confirmed, query.without_leader) {
+        let message = format!(
+            "a backup of node {} may lack writes, because {cause}. Ask another node, or take what this one has with `stoa backup --without-leader`",
+            admin.cluster.node().0
+        );
+        return Err(refused(ErrorCode::NoLeader, message, Retry::After(RETRY_AFTER)));
+    }
+
+    let written = run_while_awaited(move |request| admin.write_backup(request)).await;
+    let file = match written {
+        Ok(Ok(file)) => tokio::fs::File::from_std(file),
+        Ok(Err(error)) => {
+            tracing::error!(%error, "the backup could not be written");
+            return Err(refused(ErrorCode::Internal, error.to_string(), Retry::Never));
+        }
+        Err(_) => return Err(Error::Internal),
+    };
+    let body = futures_util::stream::try_unfold(file, |mut file| async move {
+        let mut piece = Vec::with_capacity(PIECE_BYTES);
+        let read = (&mut file).take(PIECE_BYTES as u64).read_to_end(&mut piece).await?;
+        Ok::<_, io::Error>((read > 0).then(|| (Bytes::from(piece), file)))
+    });
+
+    let confirmed = if confirmed.is_ok() { "true" } else { "false" };
+    let headers = [("content-type", "application/octet-stream"), (CONFIRMED_HEADER, confirmed)];
+    Ok((headers, Body::from_stream(body)).into_response())
+}
+
+/// Records that a backup of this cluster is whole and stored.
+pub(crate) async fn record(
+    State(admin): State<Arc<Admin>>,
+    body: Bytes,
+) -> Result<StatusCode, Error> {
+    let BackupReport { cluster, index } =
+        serde_json::from_slice(&body).map_err(|error| malformed(error.to_string()))?;
+    admin.log.linearizable().await?;
+
+    if admin.cluster.identity().is_none_or(|identity| identity.id.to_string() != cluster) {
+        return Err(malformed("cluster: this is not the id of this cluster".into()));
+    }
+    // An index from the future would hide every later backup.
+    if admin.cluster.status().last.is_none_or(|last| last < index) {
+        return Err(malformed(format!("index: the log has no entry {index}")));
+    }
+
+    let backup = StoredBackup { at: admin.cluster.now(), index };
+    admin.log.submit::<Backups>(&Command::Record(backup)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn malformed(cause: String) -> Error {
+    refused(ErrorCode::MalformedRequest, cause, Retry::Never)
+}
