@@ -59,6 +59,34 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'stoa_data_faults{kind="disk_full"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{alertname="StoaDiskFull"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
+      - {series: 'stoa_data_faults{kind="disk_hangs"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{alertname="StoaDiskHangs"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
+      - {series: 'stoa_data_faults{kind="rows_differ"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{alertname="StoaDataAtRisk"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
+      - {series: 'stoa_data_faults{kind="mended"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{alertname="StoaDataFault"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
       - {series: 'process_open_fds', values: '700x20 900x20'}
       - {series: 'process_max_fds', values: '1024x40'}
       - {series: 'stoa_build_info', values: '1x40'}

@@ -10,8 +10,9 @@
 //! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
 //! those that it advertises, and `public_address` the one found by STUN; `preflight` the checks
 //! before a start; `operator` the command that adds one; `edge` the process of an edge;
-//! `signals` those that stop the program; `models` the command that installs engines; `host`
-//! what surrounds a node; [`in_process`] a node for tests.
+//! `signals` those that stop the program, and `failure` what else does; `models` the command that
+//! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
+//! [`in_process`] a node for tests.
 
 mod addresses;
 mod chat_services;
@@ -20,6 +21,7 @@ mod clock;
 mod config;
 mod defects;
 mod edge;
+mod failure;
 mod files;
 mod host;
 pub mod in_process;
@@ -41,9 +43,10 @@ mod telemetry;
 mod tls;
 mod token;
 mod turn;
+mod upkeep;
 mod wiring;
 
-use std::{io::Write as _, path::PathBuf, process::ExitCode};
+use std::{io::Write as _, path::PathBuf, process::ExitCode, time::Duration};
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
@@ -52,6 +55,8 @@ use config::{Config, Flags};
 
 /// The exit status when a restart cannot help, from sysexits.h.
 const EX_CONFIG: u8 = 78;
+/// What still blocks this long after a server has ended is left to the exit.
+const THREADS_END_WITHIN: Duration = Duration::from_secs(5);
 
 /// Marks an error that ends the program with [`EX_CONFIG`].
 #[derive(Debug, thiserror::Error)]
@@ -83,6 +88,11 @@ enum Command {
         /// stops at it, and then on every node.
         #[arg(long, value_name = "INDEX:CHECKSUM")]
         skip_command: Vec<cluster_raft::CommandName>,
+        /// Go on from the stored rows although the log is lost. Writes of the last seconds before
+        /// the node stopped may be gone. Only for one start, and if the node has refused
+        /// to start.
+        #[arg(long)]
+        accept_lost_log: bool,
     },
     /// Run an edge, which serves the live streams of a cluster and stores nothing.
     Edge(config::EdgeFlags),
@@ -134,7 +144,10 @@ pub fn run_program() -> ExitCode {
             }
             let is_incompatible = error.chain().any(|cause| {
                 cause.is::<Incompatible>()
-                    || matches!(cause.downcast_ref(), Some(StartError::Incompatible(_)))
+                    || matches!(
+                        cause.downcast_ref(),
+                        Some(StartError::Incompatible(_) | StartError::Unmendable { .. })
+                    )
             });
             let is_lasting = is_incompatible || error.is::<InvalidConfig>();
             if is_lasting { ExitCode::from(EX_CONFIG) } else { ExitCode::FAILURE }
@@ -144,7 +157,7 @@ pub fn run_program() -> ExitCode {
 
 fn run(command: Command) -> anyhow::Result<()> {
     match command {
-        Command::Serve { config, flags, skip_entry, skip_command } => {
+        Command::Serve { config, flags, skip_entry, skip_command, accept_lost_log } => {
             let config = Config::load(config.as_deref(), flags).and_then(reload::checked);
             // Scripts rely on status 1; systemd needs another one to stop restarting.
             let is_service = std::env::var_os("NOTIFY_SOCKET").is_some();
@@ -153,13 +166,14 @@ fn run(command: Command) -> anyhow::Result<()> {
                 program: telemetry::version().to_owned(),
                 skip_entries: skip_entry,
                 skip_commands: skip_command,
+                accepts_lost_log: accept_lost_log,
                 ..config
             };
             telemetry::start(&config.log)?;
             let config = Config { public_ip: public_address::discover(&config)?, ..config };
             close_folders(&config);
             raise_file_limit();
-            runtime()?.block_on(async { wiring::serve(config, host::Host::machine()?).await })
+            run_server(async { wiring::serve(config, host::Host::machine()?).await })
         }
         Command::Check { config, flags } => {
             let config = Config::with_flags(config.as_deref(), flags).and_then(reload::checked);
@@ -203,7 +217,16 @@ fn run_edge(flags: config::EdgeFlags) -> anyhow::Result<()> {
     let config = Config { public_ip: public_address::discover(&config)?, ..config };
     preflight::check_network(&config)?;
     raise_file_limit();
-    runtime()?.block_on(edge::serve(config))
+    run_server(edge::serve(config))
+}
+
+/// Runs a node or an edge. Dropping its runtime would wait for ever for a thread that waits for a
+/// hung disk.
+fn run_server(server: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    let runtime = runtime()?;
+    let outcome = runtime.block_on(server);
+    runtime.shutdown_timeout(THREADS_END_WITHIN);
+    outcome
 }
 
 /// The umask covers new files only, and these folders may hold older ones.

@@ -15,8 +15,7 @@ pub(crate) struct SearchIndexer(Option<Indexer>);
 
 impl SearchIndexer {
     pub(crate) fn start(config: &Config, log: &LogClient, index: &Index) -> anyhow::Result<Self> {
-        // Beside the rows, so that it cannot outlast them: a restore needs that folder empty.
-        let dir = crate::log::directory(&config.data).join("search");
+        let dir = folder(config);
         if config.chat.search_index_disabled {
             metrics::gauge!("stoa_im_search_index_complete").set(0);
             // Nothing would erase recalled text from an index that stayed.
@@ -41,6 +40,11 @@ impl SearchIndexer {
             let _panicked = tokio::task::spawn_blocking(|| indexer.stop()).await;
         }
     }
+}
+
+/// Beside the rows, so that the index cannot outlast them: a restore needs that folder empty.
+pub(crate) fn folder(config: &Config) -> PathBuf {
+    crate::log::directory(&config.data).join("search")
 }
 
 struct NodeHost {

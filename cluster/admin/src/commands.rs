@@ -126,7 +126,7 @@ async fn compare_keys(target: &Client, node: u16, http: &str) {
 }
 
 /// Whether a refusal only says that the cluster is not there yet.
-fn is_in_progress(problem: &str) -> bool {
+pub(crate) fn is_in_progress(problem: &str) -> bool {
     let problem: serde_json::Value = serde_json::from_str(problem).unwrap_or_default();
     problem.get("name").is_some_and(|name| name == "ClusterUnchanged")
         && problem.get("retry").is_some_and(|retry| !retry.is_null())

@@ -6,17 +6,19 @@
 //! crash.
 //!
 //! Codemap: `settings` and `address` configuration; `credential` tokens and the shared secret;
-//! [`protocol`] messages; `identity` files; `startup`, `discovery` and `health` the new node;
-//! `service`, `admission` and `rate_limit` the member; `promotion` and `voters` the leader;
-//! `routes` and `cli` token management.
+//! [`protocol`] messages; `identity` files, and `identity_check` their damage; `startup`,
+//! `discovery` and `health` the new node; `service`, `admission` and `rate_limit` the member;
+//! `promotion`, `voters` and `dead_voters` the leader; `routes` and `cli` token management.
 
 mod address;
 mod admission;
 mod cli;
 mod credential;
+mod dead_voters;
 mod discovery;
 mod health;
 mod identity;
+mod identity_check;
 mod promotion;
 pub mod protocol;
 mod rate_limit;

@@ -1,9 +1,13 @@
 //! The join service of a running node, and the step from a single node to a cluster.
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use anyhow::{Context as _, ensure};
-use cluster_raft::{ClusterHandle, Role};
+use cluster_raft::{ClusterHandle, Role, ScrubReport, StartError};
 use mesh::{join::Acceptor, pki::Authority};
 use platform_log::LogClient;
 use tokio::{sync::OnceCell, time::sleep};
@@ -11,7 +15,10 @@ use tokio::{sync::OnceCell, time::sleep};
 use crate::{
     admission::{self, Registrar, Responder},
     credential::sha256,
-    identity, promotion,
+    dead_voters::DeadVoterWatch,
+    identity,
+    identity_check::{self, IdentityFiles, LOST_IDENTITY_REMEDY},
+    promotion,
     settings::Local,
     voters::Voters,
 };
@@ -27,6 +34,8 @@ pub struct JoinService {
     local: Arc<Local>,
     /// SHA-256 of the CA's certificate, once the node takes join requests.
     fingerprint: Arc<OnceCell<[u8; 32]>>,
+    /// The files in the node's own folder, once it has any.
+    identity: Arc<OnceLock<IdentityFiles>>,
 }
 
 impl JoinService {
@@ -41,15 +50,63 @@ impl JoinService {
         log: LogClient,
     ) -> anyhow::Result<Self> {
         let voters = Voters::new(cluster.clone(), log.clone(), local.settings.voters_max());
-        tokio::spawn(promotion::run(Arc::new(voters), local.settings.replace_after()));
+        let region = local.settings.site()?.region;
+        let dead_after = local.settings.dead_voter_after();
+        let watch = dead_after.map(|after| DeadVoterWatch::new(cluster.node(), region, after));
+        tokio::spawn(promotion::run(Arc::new(voters), local.settings.replace_after(), watch));
+
         cluster.set_seeds(local.settings.peers()?);
         let is_clustered = local.settings.secret()?.is_some();
-        let service = Self { log, cluster, local: Arc::new(local), fingerprint: Arc::default() };
+        let service = Self {
+            log,
+            cluster,
+            local: Arc::new(local),
+            fingerprint: Arc::default(),
+            identity: Arc::default(),
+        };
+        service.remember_identity()?;
         if is_clustered || Authority::load(&service.folder()).is_ok() {
             service.open().await?;
+        } else if let Some(quic) = service.cluster.quic().filter(|quic| quic.address().is_none()) {
+            quic.watch_for_callers(service.local.mesh);
         }
         tokio::spawn(service.clone().advertise());
         Ok(service)
+    }
+
+    /// Compares the files of the node's identity with those that it runs with, and mends them. It
+    /// blocks.
+    #[must_use]
+    pub fn scrub_identity(&self) -> ScrubReport {
+        match self.local.settings.certificates() {
+            Some(folder) => identity_check::scrub_configured(folder, self.cluster.node()),
+            None => self.identity.get().map(IdentityFiles::scrub).unwrap_or_default(),
+        }
+    }
+
+    /// Keeps the files of the node's identity for the scrub, and their checksums for the next
+    /// start.
+    fn remember_identity(&self) -> anyhow::Result<()> {
+        if self.local.settings.certificates().is_some() || self.cluster.quic().is_none() {
+            return Ok(());
+        }
+
+        let folder = self.folder();
+        let Some(files) = IdentityFiles::read(&folder)? else {
+            let what = format!(
+                "this node has other members, but {} is missing and cluster.certificates is not set",
+                folder.display()
+            );
+            let is_alone = self.cluster.members().iter().all(|node| *node == self.cluster.node());
+            ensure!(is_alone, StartError::Unmendable { what, remedy: LOST_IDENTITY_REMEDY });
+            return Ok(());
+        };
+        if let Err(error) = files.record() {
+            // A node must start on a full disk.
+            tracing::warn!(%error, "the checksums of the node's identity were not saved");
+        }
+        self.identity.get_or_init(|| files);
+        Ok(())
     }
 
     /// A node that has left the addresses of `cluster.peers` advertises its machine's.
@@ -125,6 +182,7 @@ impl JoinService {
         if !has_identity {
             let install = move || identity::install(&dir, node, &Authority::generate()?);
             tokio::task::spawn_blocking(install).await??;
+            self.remember_identity()?;
             tracing::info!(address = self.address(), "cluster CA created; other nodes can join");
         }
         Ok(())

@@ -12,6 +12,7 @@ use crate::{
     credential::sha256,
     discovery::{self, Method},
     identity,
+    identity_check::IdentityFiles,
     settings::Local,
 };
 
@@ -23,6 +24,7 @@ use crate::{
 /// the disk fails.
 pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
     let Local { settings, dir, .. } = local;
+    check_identity_files(local)?;
     check_learner(local)?;
     let alone = |node| Config {
         level: local.level.clone(),
@@ -57,6 +59,7 @@ pub async fn prepare(local: &Local) -> anyhow::Result<Config> {
 /// The data does not go with the configuration, or a certificate or token is unusable.
 pub fn check(local: &Local) -> anyhow::Result<()> {
     let Local { settings, dir, .. } = local;
+    check_identity_files(local)?;
     check_learner(local)?;
     if let Some(folder) = settings.certificates() {
         let node = settings.first_id();
@@ -79,6 +82,14 @@ pub fn check(local: &Local) -> anyhow::Result<()> {
         }
     }
     settings.node.map_or(Ok(()), |node| check_owner(dir, NodeId(node)))
+}
+
+/// Comes first, because a node that has lost the file with its id would count as a new one.
+fn check_identity_files(Local { settings, dir, .. }: &Local) -> anyhow::Result<()> {
+    if settings.certificates().is_none() {
+        IdentityFiles::read(&identity::folder(dir))?;
+    }
+    Ok(())
 }
 
 /// `cluster.learner` takes effect in a join by token, and must not be ignored anywhere else.

@@ -1,12 +1,12 @@
 //! Changes on their way from the thread that applies commands to the index's files.
 
-use std::{sync::Arc, time::Instant};
+use std::{collections::VecDeque, sync::Arc, time::Instant};
 
 use parking_lot::{Condvar, Mutex};
 use proto::{store::Batch, time::LogTime};
 use state_chat::MessageWrite;
 
-use crate::{clock, snapshot::Snapshot};
+use crate::{clock, snapshot::Snapshot, upkeep::UpkeepRequest};
 
 /// Changes of this size are written as one batch: about 15 000 messages of 100 bytes. Each search
 /// reads those that wait, and each batch costs a segment.
@@ -50,6 +50,9 @@ pub(crate) struct State {
     pub(crate) is_complete: bool,
     /// A search could not read the files.
     pub(crate) is_damaged: bool,
+    /// What operators wait for, the oldest first.
+    pub(crate) requests: VecDeque<UpkeepRequest>,
+    pub(crate) is_started: bool,
     pub(crate) is_stopping: bool,
 }
 

@@ -48,10 +48,26 @@ impl IndexFiles {
         };
         let (hasher, complete_before) =
             parse_label(&label).ok_or_else(|| io::Error::other("it has another format"))?;
-        if let Some(file) = index.validate_checksum()?.into_iter().min() {
-            return Err(io::Error::other(format!("{} is damaged", file.display())).into());
-        }
+        check_segments(&index)?;
         Ok(Self { index, hasher, complete_before })
+    }
+
+    /// Reads the folder anew, which should have so many messages. The open index would not notice
+    /// that a file which it has mapped is gone.
+    pub(crate) fn verify(&self, dir: &Path, messages: u64) -> tantivy::Result<()> {
+        let index = tantivy::Index::open_in_dir(dir)?;
+        check_segments(&index)?;
+
+        // The list of segments has no checksum. Before the first commit it has no label either.
+        let found = index.load_metas()?.payload;
+        let has_label = match found {
+            Some(found) => found == label(self.hasher, self.complete_before),
+            None => self.complete_before == LogTime(0),
+        };
+        let is_same = has_label
+            && index.schema() == self.index.schema()
+            && Snapshot::open(&index, self.hasher)?.messages() == messages;
+        if is_same { Ok(()) } else { Err(io::Error::other("meta.json is damaged").into()) }
     }
 
     fn create(dir: &Path, hasher: IdHasher) -> tantivy::Result<Self> {
@@ -123,6 +139,13 @@ impl IndexFiles {
         let writer = self.index.writer_with_options(options.build())?;
         writer.set_merge_policy(Box::new(NoMergePolicy));
         Ok(writer)
+    }
+}
+
+fn check_segments(index: &tantivy::Index) -> tantivy::Result<()> {
+    match index.validate_checksum()?.into_iter().min() {
+        Some(file) => Err(io::Error::other(format!("{} is damaged", file.display())).into()),
+        None => Ok(()),
     }
 }
 

@@ -18,6 +18,7 @@ use crate::{
     files::{self, IndexFiles},
     snapshot::Snapshot,
     update::Update,
+    upkeep::{UpkeepTask, Verification},
 };
 
 /// How long a node lets removed text stay in the files. Erasing rewrites each segment that has
@@ -63,8 +64,12 @@ impl Indexer {
     ) -> io::Result<Self> {
         let thread = thread::Builder::new().name("search-index".into()).spawn({
             let shared = Arc::clone(&shared);
-            move || supervise(&shared, &settings, &*host)
+            move || {
+                supervise(&shared, &settings, &*host);
+                shared.state.lock().requests.clear();
+            }
         })?;
+        shared.state.lock().is_started = true;
         Ok(Self { shared, thread })
     }
 
@@ -111,18 +116,33 @@ fn supervise(shared: &Shared, settings: &Settings, host: &dyn Host) {
         }
         metrics::counter!("stoa_im_search_index_failures_total").increment(1);
         tracing::warn!(%error, after_s = back_off.as_secs(), "the search index will be rebuilt");
-        if let Err(error) = fs::remove_dir_all(&settings.dir)
-            && error.kind() != io::ErrorKind::NotFound
-        {
-            tracing::error!(%error, "the search index cannot be deleted");
-        }
+        delete_files(shared, settings, &error);
 
         let mut state = shared.state.lock();
-        shared.changed.wait_while_for(&mut state, |state| !state.is_stopping, back_off);
+        let is_unwanted = |state: &mut State| !state.is_stopping && state.requests.is_empty();
+        shared.changed.wait_while_for(&mut state, is_unwanted, back_off);
         if state.is_stopping {
             return;
         }
         back_off = (back_off * 2).clamp(BACK_OFF_MIN, BACK_OFF_MAX);
+    }
+}
+
+/// Deletes the folder, which settles all requests: neither damage nor removed text is left.
+fn delete_files(shared: &Shared, settings: &Settings, cause: &Interruption) {
+    let deleted = fs::remove_dir_all(&settings.dir);
+    let failure = deleted.err().filter(|error| error.kind() != io::ErrorKind::NotFound);
+    if let Some(error) = &failure {
+        tracing::error!(%error, "the search index cannot be deleted");
+    }
+
+    let damage = (!matches!(cause, Interruption::DiskFull)).then(|| cause.to_string());
+    let requests = std::mem::take(&mut shared.state.lock().requests);
+    for request in requests {
+        request.answer(match &failure {
+            Some(error) => Err(io::Error::other(format!("it cannot be deleted: {error}"))),
+            None => Ok(Verification { bytes: 0, damage: damage.clone() }),
+        });
     }
 }
 
@@ -191,12 +211,34 @@ impl<'a> Writer<'a> {
                 return self.write_pending();
             }
             self.catching_up_since = state.missed_since.take();
+            let requested = state.requests.front().map(|request| request.task);
             drop(state);
-            match self.catching_up_since {
-                Some(since) => self.catch_up(since)?,
-                None => self.do_due_work()?,
+            match (self.catching_up_since, requested) {
+                (Some(since), _) => self.catch_up(since)?,
+                (None, Some(task)) => self.serve_request(task)?,
+                (None, None) => self.do_due_work()?,
             }
         }
+    }
+
+    fn serve_request(&mut self, task: UpkeepTask) -> Result<(), Interruption> {
+        match task {
+            UpkeepTask::Verify => {
+                self.files.verify(&self.settings.dir, self.snapshot.messages())?;
+            }
+            UpkeepTask::Erase => {
+                self.shared.state.lock().unerased_since = None;
+                self.write_pending()?;
+                self.erase()?;
+            }
+        }
+
+        let bytes = files::folder_bytes(&self.settings.dir)?;
+        let request = self.shared.state.lock().requests.pop_front();
+        if let Some(request) = request {
+            request.answer(Ok(Verification { bytes, damage: None }));
+        }
+        Ok(())
     }
 
     fn erase_at(&self, state: &State) -> Option<Instant> {
@@ -211,6 +253,7 @@ impl<'a> Writer<'a> {
         state.pending_bytes >= BATCH_BYTES
             || state.missed_since.is_some()
             || state.is_damaged
+            || !state.requests.is_empty()
             || state.is_stopping
             || self.is_time_to_erase(state)
     }

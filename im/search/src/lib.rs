@@ -8,7 +8,8 @@
 //!
 //! Codemap: `feed` the changes in memory; `indexer` the thread; `catch_up` the comparison; `files`
 //! the folder, commits and merges; `update` what a commit changes; `new_segment` what it adds;
-//! `schema` documents; `terms` their tokens; `snapshot` reading; `candidates` answering.
+//! `schema` documents; `terms` their tokens; `snapshot` reading; `candidates` answering;
+//! `upkeep` an operator's requests.
 
 mod candidates;
 mod catch_up;
@@ -21,6 +22,7 @@ mod schema;
 mod snapshot;
 mod terms;
 mod update;
+mod upkeep;
 
 use std::{io, sync::Arc};
 
@@ -33,10 +35,11 @@ use proto::{
 };
 use state_chat::SearchMethod;
 
-use self::{candidates::CompleteIndex, feed::Shared};
+use self::{candidates::CompleteIndex, feed::Shared, upkeep::UpkeepTask};
 pub use self::{
     feed::Feed,
     indexer::{ERASE_WITHIN, Host, Indexer, Settings},
+    upkeep::Verification,
 };
 
 /// A node's index. Cheap to clone. Until it is started and has caught up, it answers by scanning.
@@ -62,6 +65,23 @@ impl Index {
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.0.state.lock().is_complete
+    }
+
+    /// Reads the files and compares them with their checksums. Blocks, also while the index
+    /// catches up.
+    ///
+    /// # Errors
+    /// The node stops, or damaged files cannot be deleted.
+    pub fn verify(&self) -> io::Result<Verification> {
+        upkeep::request(&self.0, UpkeepTask::Verify)
+    }
+
+    /// Returns when no file has terms of a text that was removed before the call. Blocks.
+    ///
+    /// # Errors
+    /// As [`Self::verify`].
+    pub fn erase_removed(&self) -> io::Result<()> {
+        upkeep::request(&self.0, UpkeepTask::Erase).map(drop)
     }
 
     /// Answers a search of `viewer`, or of the back end. Blocks.

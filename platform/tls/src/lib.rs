@@ -18,4 +18,4 @@ mod redirect;
 mod resolver;
 mod service;
 
-pub use self::{config::Config, service::Tls};
+pub use self::{acme::KeyScrub, config::Config, service::Tls};

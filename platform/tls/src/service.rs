@@ -15,7 +15,7 @@ use state_machine::certificates::Certificates;
 use tokio::{net::TcpListener, sync::watch, task::spawn_blocking, time::sleep};
 
 use crate::{
-    acme::Acme,
+    acme::{Acme, KeyScrub, KeyScrubber},
     config::Config,
     identity::Identity,
     redirect,
@@ -30,6 +30,7 @@ const POLL_EVERY: Duration = Duration::from_secs(5);
 pub struct Tls {
     config: watch::Sender<Config>,
     server: Option<Arc<ServerConfig>>,
+    keys: Option<KeyScrubber>,
 }
 
 impl Tls {
@@ -48,7 +49,7 @@ impl Tls {
         register_counters();
         let (sender, settings) = watch::channel(config.clone());
         if !config.is_enabled() {
-            return Ok(Self { config: sender, server: None });
+            return Ok(Self { config: sender, server: None, keys: None });
         }
         config.check_files()?;
         if config.redirect_port != 0 {
@@ -64,10 +65,11 @@ impl Tls {
             Some(subject) => acme.load_local(&subject).await?,
             None => load_files(config, &resolver).await?,
         }
+        let keys = Some(acme.key_scrubber());
         tokio::spawn(keep_current(settings, acme, Arc::clone(&resolver), log.clone()));
         let mut server = server_config(resolver)?;
         server.alpn_protocols.push(ACME_ALPN.into());
-        Ok(Self { config: sender, server: Some(Arc::new(server)) })
+        Ok(Self { config: sender, server: Some(Arc::new(server)), keys })
     }
 
     /// Serves only the configured files, without ACME and redirects, which need a cluster.
@@ -78,7 +80,7 @@ impl Tls {
         register_counters();
         let sender = watch::Sender::new(config.clone());
         if !config.has_files() {
-            return Ok(Self { config: sender, server: None });
+            return Ok(Self { config: sender, server: None, keys: None });
         }
 
         let resolver = Arc::new(Resolver::new(None));
@@ -91,7 +93,7 @@ impl Tls {
                 report(load_files(config.clone(), &resolver).await, &mut last_error);
             }
         });
-        Ok(Self { config: sender, server: Some(Arc::new(server)) })
+        Ok(Self { config: sender, server: Some(Arc::new(server)), keys: None })
     }
 
     /// Applies checked settings, reads the files again, asks the CA about renewal, and retries a
@@ -101,6 +103,17 @@ impl Tls {
             self.config.send_modify(|old| {
                 *old = Config { port: old.port, redirect_port: old.redirect_port, ..new };
             });
+        }
+    }
+
+    /// Reads the private keys that ACME keeps, and takes damaged ones from other nodes.
+    ///
+    /// # Errors
+    /// The rows cannot be read, or the disk fails.
+    pub async fn scrub_keys(&self) -> Result<KeyScrub> {
+        match &self.keys {
+            Some(keys) => keys.scrub().await,
+            None => Ok(KeyScrub::default()),
         }
     }
 

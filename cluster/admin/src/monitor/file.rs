@@ -9,6 +9,7 @@ use std::{
 };
 
 use cluster_health::figures::{History, Sample};
+use cluster_raft::{DataFault, ScrubReport};
 
 /// After this many new lines, the file is written anew without what has been folded or dropped.
 const APPENDED_MAX: usize = 360;
@@ -61,6 +62,23 @@ impl FiguresFile {
         };
         self.state = if written.is_ok() { next } else { State::Failed { skipped: 0 } };
         written
+    }
+
+    /// Reads the file, and writes it anew from `all`: a wrong digit would not show.
+    pub(super) fn scrub(&mut self, all: &[Sample]) -> io::Result<ScrubReport> {
+        let text = fs::read(&self.path).ok();
+        let is_sample = |line: &[u8]| serde_json::from_slice::<Sample>(line).is_ok();
+        let is_whole = |text: &Vec<u8>| text.split_inclusive(|byte| *byte == b'\n').all(is_sample);
+        let is_damaged =
+            matches!(self.state, State::Sound { .. }) && !text.as_ref().is_some_and(is_whole);
+
+        self.replace(all)?;
+        self.state = State::Sound { appended: 0 };
+        let what = format!("{} was damaged or missing", self.path.display());
+        Ok(ScrubReport {
+            bytes: text.map_or(0, |text| text.len() as u64),
+            faults: is_damaged.then_some(DataFault::Mended { what }).into_iter().collect(),
+        })
     }
 
     fn append(&self, sample: &Sample) -> io::Result<()> {

@@ -13,7 +13,8 @@ use cluster_health::{
     figures::{History, Reading, SAMPLE_S, Sample, Series, Window},
     verdict::Vitals,
 };
-use cluster_raft::ClusterHandle;
+use cluster_raft::{ClusterHandle, ScrubReport};
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use tokio::{
@@ -22,7 +23,7 @@ use tokio::{
 };
 
 use self::file::FiguresFile;
-use crate::Process;
+use crate::{NodeFiles, Process};
 
 const SAMPLE_MS: u64 = SAMPLE_S * 1_000;
 /// A shorter time would make a high rate of a single event.
@@ -68,18 +69,21 @@ impl Monitor {
         monitor
     }
 
+    /// The file of its figures, for the scrub.
+    #[must_use]
+    pub fn files(self: &Arc<Self>) -> Arc<dyn NodeFiles> {
+        Arc::new(SavedFigures(Arc::clone(self)))
+    }
+
     pub(crate) fn series(&self, window: Window) -> Series {
         self.history.lock().series(window)
     }
 
-    /// All vitals but those that the process knows.
-    pub(crate) async fn vitals(self: Arc<Self>) -> Option<Vitals> {
-        let read = move || {
-            let [committed_earlier, _] = *self.committed.lock();
-            let (_, vitals) = (self.probe)();
-            Vitals { committed_earlier, warnings: self.warnings.get().to_vec(), ..vitals }
-        };
-        spawn_blocking(read).await.ok()
+    /// All vitals but those that the process knows. It blocks.
+    pub(crate) fn vitals(&self) -> Vitals {
+        let [committed_earlier, _] = *self.committed.lock();
+        let (_, vitals) = (self.probe)();
+        Vitals { committed_earlier, warnings: self.warnings.get().to_vec(), ..vitals }
     }
 
     /// The time until the next multiple of ten seconds, so that the samples of all nodes line up.
@@ -106,6 +110,24 @@ impl Monitor {
             tracing::warn!(%error, "the figures could not be saved, and would not outlast a restart");
         }
         now
+    }
+}
+
+struct SavedFigures(Arc<Monitor>);
+
+impl NodeFiles for SavedFigures {
+    fn name(&self) -> &'static str {
+        "the figures"
+    }
+
+    fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>> {
+        let monitor = Arc::clone(&self.0);
+        let scrub = move || {
+            let mut file = monitor.file.lock();
+            let samples: Vec<Sample> = monitor.history.lock().samples().copied().collect();
+            file.scrub(&samples)
+        };
+        Box::pin(async move { Ok(spawn_blocking(scrub).await??) })
     }
 }
 

@@ -13,24 +13,35 @@ use std::{
     time::Duration,
 };
 
-use cluster_health::verdict::Vitals;
+use cluster_health::verdict::{Fault, Vitals};
+use cluster_raft::ClusterHandle;
 use futures_util::future::BoxFuture;
 use mesh::Mesh;
 use proto::error::NodeError;
-use tokio::{sync::watch, time::timeout};
+use tokio::{
+    sync::{Semaphore, watch},
+    task::spawn_blocking,
+    time::timeout,
+};
 
 use self::on_disk::OnDisk;
-pub use self::rpc::round_trips_between;
+pub use self::rpc::{round_trips_between, site_report_of};
 use crate::{
     build_info::BuildInfo,
+    faults::NodeFaults,
     model::{EngineStatus, ProcessStatus, Supervisor},
     monitor::Monitor,
     site::{Site, SiteReport},
+    upkeep::Upkeep,
 };
 
 const CONTROL_LOOP_WITHIN: Duration = Duration::from_secs(3);
 /// As long as `/readyz` waits.
 const READY_WITHIN: Duration = Duration::from_secs(2);
+/// A little less than another node waits for the vitals.
+const DISK_WITHIN: Duration = Duration::from_millis(2_500);
+/// The threads that a disk which hangs can take through requests for the status.
+const DISK_QUESTIONS_MAX: usize = 4;
 
 /// Asks the node's control loop whether it takes new sessions; `None`: the loop has ended.
 pub type ReadinessProbe =
@@ -51,7 +62,10 @@ pub struct Process {
     is_draining: watch::Sender<bool>,
     is_leaving: AtomicBool,
     monitor: OnceLock<Weak<Monitor>>,
+    upkeep: OnceLock<Weak<Upkeep>>,
     engines: OnceLock<EnginesProbe>,
+    disk_questions: Arc<Semaphore>,
+    pub(crate) faults: NodeFaults,
 }
 
 impl Process {
@@ -62,7 +76,7 @@ impl Process {
         site: Site,
         drain_s: u64,
         probe: ReadinessProbe,
-        mesh: Mesh,
+        cluster: &ClusterHandle,
     ) -> Arc<Self> {
         let process = Arc::new(Self {
             on_disk: OnDisk::new(build.clone()),
@@ -71,11 +85,14 @@ impl Process {
             site,
             drain_s,
             probe,
-            mesh,
+            mesh: cluster.mesh(),
             is_draining: watch::Sender::new(false),
             is_leaving: AtomicBool::new(false),
             monitor: OnceLock::new(),
+            upkeep: OnceLock::new(),
             engines: OnceLock::new(),
+            disk_questions: Arc::new(Semaphore::new(DISK_QUESTIONS_MAX)),
+            faults: NodeFaults::new(cluster.clone()),
         });
         tokio::spawn(Arc::clone(&process).serve());
         process
@@ -111,6 +128,35 @@ impl Process {
         Some(answer.map_err(|error| error.message))
     }
 
+    /// What is wrong with this node's data, disk and links. It waits for no disk.
+    #[must_use]
+    pub fn faults(&self) -> Vec<Fault> {
+        self.faults.all()
+    }
+
+    /// Runs what may wait for a disk. `None` if that does not answer in time.
+    pub(crate) async fn ask_disk<T: Send + 'static>(
+        &self,
+        question: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        let asked = async {
+            let permit = Arc::clone(&self.disk_questions).acquire_owned().await.ok()?;
+            let (answer, _permit) = spawn_blocking(move || (question(), permit)).await.ok()?;
+            Some(answer)
+        };
+        timeout(DISK_WITHIN, asked).await.ok()?
+    }
+
+    /// Lets other nodes ask `upkeep` for as long as it exists. Only the first call counts.
+    pub(crate) fn attach_upkeep(&self, upkeep: &Arc<Upkeep>) {
+        self.upkeep.get_or_init(|| Arc::downgrade(upkeep));
+    }
+
+    /// `None` while the node starts or ends.
+    fn upkeep(&self) -> Option<Arc<Upkeep>> {
+        self.upkeep.get()?.upgrade()
+    }
+
     /// Lets other nodes ask `monitor` for as long as it exists. Only the first call counts.
     pub(crate) fn attach(&self, monitor: &Arc<Monitor>) {
         self.monitor.get_or_init(|| Arc::downgrade(monitor));
@@ -134,8 +180,8 @@ impl Process {
 
     async fn vitals(&self) -> Option<Vitals> {
         let monitor = self.monitor()?;
-        let (readiness, vitals) =
-            tokio::join!(timeout(READY_WITHIN, self.readiness()), monitor.vitals());
+        let vitals = self.ask_disk(move || monitor.vitals());
+        let (readiness, vitals) = tokio::join!(timeout(READY_WITHIN, self.readiness()), vitals);
         let not_ready = match readiness {
             Ok(Some(readiness)) => readiness.err(),
             Ok(None) | Err(_) => Some("its control loop does not answer".to_owned()),
@@ -147,8 +193,7 @@ impl Process {
     /// Empty if the disk of the models does not answer: the status must come all the same.
     async fn engines(&self) -> Vec<EngineStatus> {
         let Some(probe) = self.engines.get().cloned() else { return Vec::new() };
-        let probed = timeout(READY_WITHIN, tokio::task::spawn_blocking(move || probe())).await;
-        probed.ok().and_then(Result::ok).unwrap_or_default()
+        self.ask_disk(move || probe()).await.unwrap_or_default()
     }
 
     async fn status(&self) -> ProcessStatus {

@@ -2,11 +2,11 @@
 //!
 //! They cross between different programs, so they are JSON, which tolerates new fields.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cluster_health::{
     figures::{Series, Window},
-    verdict::Vitals,
+    verdict::{Fault, Vitals},
 };
 use futures_util::{StreamExt as _, future::join_all, stream};
 use mesh::{Channel, Mesh, NodeStream};
@@ -15,12 +15,18 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
 use super::Process;
-use crate::{model::ProcessStatus, site::SiteReport};
+use crate::{
+    model::ProcessStatus,
+    site::SiteReport,
+    upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
+};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 /// For vitals and figures. The look-up of a session may take two seconds before, and the console
 /// gives up on a node after eight.
 const REPORT_WITHIN: Duration = Duration::from_secs(3);
+/// For what a node answers from its memory.
+const FAULTS_WITHIN: Duration = Duration::from_secs(2);
 /// Clients wait this long for a frozen node. It leaves room for a round trip across the globe.
 const SITE_WITHIN: Duration = Duration::from_secs(1);
 /// Further requests wait in the mesh's queue, which counts what it drops.
@@ -35,6 +41,9 @@ enum Request {
     Figures { window: Window },
     Site,
     RoundTrips { nodes: Vec<u16> },
+    Faults,
+    Upkeep,
+    BeginUpkeep { task: UpkeepTask, by: String },
 }
 
 impl Process {
@@ -65,7 +74,54 @@ impl Process {
         ask(&self.mesh, node, &Request::Vitals, REPORT_WITHIN).await
     }
 
-    /// The figures of any node, likewise.
+    /// The faults of this node and of those `members` that answer, by node.
+    pub(crate) async fn faults_of(&self, mut members: BTreeSet<NodeId>) -> Vec<(u16, Fault)> {
+        members.insert(self.mesh.node());
+        let of_node = |node: NodeId| async move {
+            let faults = if node == self.mesh.node() {
+                self.faults()
+            } else {
+                self.ask_linked(node, &Request::Faults).await.unwrap_or_default()
+            };
+            faults.into_iter().map(move |fault| (node.0, fault)).collect::<Vec<_>>()
+        };
+        join_all(members.into_iter().map(of_node)).await.concat()
+    }
+
+    /// The upkeep of any node, if it answers. Programs up to 0.3.0 do not.
+    pub(crate) async fn upkeep_of(&self, node: NodeId) -> Option<UpkeepStatus> {
+        if node == self.mesh.node() {
+            return Some(self.upkeep()?.status());
+        }
+        self.ask_linked(node, &Request::Upkeep).await
+    }
+
+    /// Has any node begin a scrub or a compaction, likewise.
+    pub(crate) async fn begin_upkeep_at(
+        &self,
+        node: NodeId,
+        task: UpkeepTask,
+        by: String,
+    ) -> Option<Result<UpkeepRun, UpkeepRefusal>> {
+        if node == self.mesh.node() {
+            return Some(self.upkeep()?.begin(task, &by));
+        }
+        self.ask_linked(node, &Request::BeginUpkeep { task, by }).await
+    }
+
+    /// Asks for something that needs no disk. Nobody waits for a node without a link.
+    async fn ask_linked<Answer: DeserializeOwned>(
+        &self,
+        node: NodeId,
+        request: &Request,
+    ) -> Option<Answer> {
+        if !self.mesh.peers().borrow().contains_key(&node) {
+            return None;
+        }
+        ask(&self.mesh, node, request, FAULTS_WITHIN).await
+    }
+
+    /// The figures of any node, if it answers.
     pub(crate) async fn series_of(&self, node: NodeId, window: Window) -> Option<Series> {
         if node == self.mesh.node() {
             return Some(self.monitor()?.series(window));
@@ -81,7 +137,7 @@ impl Process {
 
         // Nobody waits for a node without a link.
         let round_trip = self.mesh.round_trip(node)?;
-        let report: SiteReport = ask(&self.mesh, node, &Request::Site, SITE_WITHIN).await?;
+        let report = site_report_of(&self.mesh, node).await?;
         Some(SiteReport { round_trip: Some(round_trip), ..report })
     }
 
@@ -107,6 +163,11 @@ impl Process {
                     serde_json::to_string(&self.status().await)
                 }
                 Request::Vitals => serde_json::to_string(&self.vitals().await?),
+                Request::Faults => serde_json::to_string(&self.faults()),
+                Request::Upkeep => serde_json::to_string(&self.upkeep()?.status()),
+                Request::BeginUpkeep { task, by } => {
+                    serde_json::to_string(&self.upkeep()?.begin(*task, by))
+                }
                 Request::Site => serde_json::to_string(&self.site_report().await),
                 Request::RoundTrips { nodes } => {
                     serde_json::to_string(&self.round_trips_to(nodes).await)
@@ -126,6 +187,11 @@ impl Process {
             self.restart(&instance, &by);
         }
     }
+}
+
+/// The site and readiness of another node, if it answers.
+pub async fn site_report_of(mesh: &Mesh, node: NodeId) -> Option<SiteReport> {
+    ask(mesh, node, &Request::Site, SITE_WITHIN).await
 }
 
 /// The round trips from another node to those of `to` that it has a link to, if it answers.

@@ -29,6 +29,7 @@ pub enum Trouble {
     NotReady { node: u16, reason: String },
     Behind { node: u16, count: u64 },
     MediaLinkDown { node: u16, peer: u16 },
+    DataFault { node: u16, fault: String, warning: String, is_critical: bool },
     DiskFull { node: u16, free_bytes: u64 },
     DiskFilling { node: u16, free_bytes: u64 },
     FilesExhausted { node: u16 },
@@ -73,6 +74,7 @@ impl Trouble {
             Self::NoQuorum { .. }
             | Self::NoLeader { .. }
             | Self::NotMember { .. }
+            | Self::DataFault { is_critical: true, .. }
             | Self::DiskFull { .. }
             | Self::CertificateMissing { .. }
             | Self::CertificateExpired { .. }
@@ -102,6 +104,7 @@ impl Trouble {
             Self::MediaLinkDown { node, peer } => {
                 format!("Audio and video do not get from node {node} to node {peer}.")
             }
+            Self::DataFault { node, warning, .. } => format!("Node {node}: {warning}"),
             Self::DiskFull { node, free_bytes } => {
                 format!("The disk of node {node} is nearly full: {} MiB free.", free_bytes >> 20)
             }
@@ -147,8 +150,9 @@ impl Trouble {
             Self::NotReady { .. } => "If this stays, look at its log.",
             Self::Behind { .. } => "Check its disk, its CPU and its network.",
             Self::MediaLinkDown { .. } => "Let UDP pass between the media ports of the nodes.",
+            Self::DataFault { .. } => "The manual's page \"On call\" has the steps.",
             Self::DiskFull { .. } | Self::DiskFilling { .. } => {
-                "Free space or enlarge the disk. A node whose disk is full stops."
+                "Free space or enlarge the disk. When disks are full, new messages are refused."
             }
             Self::FilesExhausted { .. } => "Raise the limit, or add a node.",
             Self::CertificateMissing { .. }

@@ -49,6 +49,19 @@ pub struct Vitals {
     pub viewers: u64,
 }
 
+/// Something that is wrong with a node's data, disk or links. It crosses the mesh, so new fields
+/// need defaults.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Fault {
+    /// A stable name, such as `disk_hangs`. It is text, so that later programs can add others.
+    pub kind: String,
+    /// Data is at risk, or users are refused, until somebody acts.
+    pub is_critical: bool,
+    /// Whole sentences that end with what to do.
+    pub text: String,
+}
+
 /// A file system.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -107,6 +120,8 @@ pub struct Facts {
     pub has_leader: bool,
     /// The members of its cluster.
     pub members: Vec<Member>,
+    /// What each node has found wrong with its data. One whose disk hangs may report only this.
+    pub faults: Vec<(u16, Fault)>,
     /// The stored objects.
     pub objects: Objects,
     /// Further warnings, as sentences.
@@ -130,7 +145,8 @@ impl Facts {
     pub fn verdict(&self) -> Verdict {
         let of_members = self.members.iter().flat_map(|member| self.of_member(member));
         let notices = self.notices.iter().cloned().map(|warning| Trouble::Notice { warning });
-        let troubles = (self.of_leadership().into_iter())
+        let troubles = (self.of_faults())
+            .chain(self.of_leadership())
             .chain(of_members)
             .chain(self.of_spare_voters())
             .chain(self.of_objects())
@@ -150,6 +166,12 @@ impl Facts {
     fn voters(&self) -> (usize, usize) {
         let voters = self.members.iter().filter(|member| member.is_voter);
         (voters.clone().filter(|voter| voter.is_linked).count(), voters.count())
+    }
+
+    fn of_faults(&self) -> impl Iterator<Item = Trouble> {
+        self.faults.iter().cloned().map(|(node, Fault { kind, is_critical, text })| {
+            Trouble::DataFault { node, fault: kind, warning: text, is_critical }
+        })
     }
 
     fn of_leadership(&self) -> Option<Trouble> {
@@ -202,7 +224,8 @@ impl Facts {
             return Some(Trouble::Draining { node });
         }
         if let Some(reason) = &vitals.not_ready {
-            return Some(Trouble::NotReady { node, reason: reason.clone() });
+            let reason = reason.trim_end_matches('.').to_owned();
+            return Some(Trouble::NotReady { node, reason });
         }
 
         // Under load every node lacks the newest entries, so only old ones count.

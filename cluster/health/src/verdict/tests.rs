@@ -1,4 +1,4 @@
-use super::{Certificate, Disk, Facts, Member, Objects, Severity, Trouble, Vitals};
+use super::{Certificate, Disk, Facts, Fault, Member, Objects, Severity, Trouble, Vitals};
 
 const NOW_S: u64 = 1_800_000_000;
 const GIB: u64 = 1 << 30;
@@ -21,6 +21,7 @@ fn sound() -> Facts {
         node: 1,
         has_leader: true,
         members: vec![member(1), member(2), member(3)],
+        faults: Vec::new(),
         objects: Objects::default(),
         notices: Vec::new(),
     }
@@ -142,4 +143,21 @@ fn two_voters_have_none_to_spare_and_a_single_node_is_well() {
 
     facts.members.truncate(1);
     assert_eq!(troubles(&facts), []);
+}
+
+#[test]
+fn a_fault_names_its_node_has_its_own_severity_and_comes_before_its_effects() {
+    let fault =
+        |kind: &str, is_critical| Fault { kind: kind.into(), is_critical, text: "Act.".into() };
+    let mut facts = sound();
+    facts.members[1].vitals = None;
+
+    facts.faults.push((3, fault("mended", false)));
+    let verdict = facts.verdict();
+    assert_eq!((verdict.status, &*verdict.findings[0].text), (Severity::Warning, "Node 3: Act."));
+
+    facts.faults.push((2, fault("disk_hangs", true)));
+    let verdict = facts.verdict();
+    assert_eq!((verdict.status, &*verdict.findings[0].text), (Severity::Critical, "Node 2: Act."));
+    assert_eq!(troubles(&facts).last(), Some(&Trouble::Silent { node: 2 }));
 }

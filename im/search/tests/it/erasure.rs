@@ -118,3 +118,14 @@ fn text_that_a_snapshot_lacks_is_erased() {
     node.install_snapshot(remove_words);
     wait_until_erased(&node);
 }
+
+#[test]
+fn removed_text_has_left_the_files_when_a_request_to_erase_returns() {
+    let mut node = node_with_words();
+    node.restart();
+    remove_words(&mut node);
+
+    node.index.erase_removed().unwrap();
+    let left = BTreeSet::from(["kkk".to_owned(), "nnn".to_owned()]);
+    assert_eq!(terms_on_disk(&node.dir()), Some(left));
+}

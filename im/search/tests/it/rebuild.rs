@@ -58,6 +58,34 @@ fn files_that_are_ahead_of_the_rows_lose_nothing_while_the_log_is_applied_again(
 }
 
 #[test]
+fn a_check_finds_a_file_that_was_damaged_or_deleted_while_the_index_is_open() {
+    assert_eq!(Node::started().index.verify().unwrap().damage, None);
+
+    for extension in ["term", "idx", "fast", "json"] {
+        for is_removed in [false, true] {
+            let mut node = node_with_files();
+            node.restart();
+            let sound = node.index.verify().unwrap();
+            assert!(sound.bytes > 0 && sound.damage.is_none(), "{sound:?}");
+
+            for file in files(&node, extension) {
+                let mut bytes = fs::read(&file).unwrap();
+                bytes[0] ^= 0xff;
+                fs::remove_file(&file).unwrap();
+                if !is_removed {
+                    fs::write(file, bytes).unwrap();
+                }
+            }
+            assert!(node.index.verify().unwrap().damage.is_some(), "{extension} {is_removed}");
+
+            node.wait_until_complete();
+            assert_eq!(node.find("bob", "letter"), ["first letter"]);
+            assert_eq!(node.index.verify().unwrap().damage, None);
+        }
+    }
+}
+
+#[test]
 fn a_damaged_or_missing_file_is_rebuilt() {
     for extension in ["term", "idx", "fast", "json"] {
         for is_removed in [false, true] {

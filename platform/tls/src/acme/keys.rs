@@ -60,7 +60,7 @@ impl KeyFiles {
         Ok(())
     }
 
-    fn path(&self, id: KeyId) -> PathBuf {
+    pub(super) fn path(&self, id: KeyId) -> PathBuf {
         self.folder.join(hex::encode(id.0)).with_extension("key")
     }
 }

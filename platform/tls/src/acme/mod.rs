@@ -4,13 +4,14 @@
 //! missing or due. The job's name makes it one order.
 //!
 //! Codemap: `order` the job; `ca` the client; `schedule` renewal times and back-off; `keys` private
-//! keys on disk; `peers` keys and challenges between nodes.
+//! keys on disk, and `scrub` their check; `peers` keys and challenges between nodes.
 
 mod ca;
 mod keys;
 mod order;
 mod peers;
 mod schedule;
+mod scrub;
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -25,6 +26,8 @@ use state_machine::{
 };
 use tokio::sync::watch;
 
+pub use self::scrub::KeyScrub;
+pub(crate) use self::scrub::KeyScrubber;
 use self::{keys::KeyFiles, order::Orderer, peers::Peers, schedule::Renewal};
 use crate::{
     challenges,
@@ -55,6 +58,10 @@ impl Acme {
         let peers = Peers::start(KeyFiles { folder }, mesh, log.clone());
         Runner::start(log, Arc::new(Orderer { settings, peers: peers.clone() }));
         Self { log: log.clone(), peers, resolver, renewal: None, missing_since: None }
+    }
+
+    pub(crate) fn key_scrubber(&self) -> KeyScrubber {
+        KeyScrubber(self.peers.clone())
     }
 
     /// Serves the best certificate whose key is on this disk. After a change of domains, that is

@@ -34,7 +34,7 @@ enum Request {
 pub(super) struct Peers {
     pub(super) files: KeyFiles,
     mesh: Mesh,
-    log: LogClient,
+    pub(super) log: LogClient,
 }
 
 impl Peers {
@@ -50,11 +50,16 @@ impl Peers {
         if let Some(key) = self.files.read(id).await {
             return Some(key);
         }
-        let key = keys::parse(&self.ask_all(&Request::Fetch(id)).await?, id)?;
+        let key = self.fetch(id).await?;
         if let Err(error) = self.files.write(&key).await {
             tracing::warn!(error = format!("{error:#}"), "a private key is only in memory");
         }
         Some(key)
+    }
+
+    /// A key from the first other node that has it.
+    pub(super) async fn fetch(&self, id: KeyId) -> Option<KeyPair> {
+        keys::parse(&self.ask_all(&Request::Fetch(id)).await?, id)
     }
 
     /// A new P-256 key, stored here and on the connected nodes.
@@ -125,7 +130,28 @@ mod tests {
     use mesh::MemoryNetwork;
     use proto::time::LogTime;
 
-    use super::*;
+    use super::{super::KeyScrubber, *};
+
+    #[tokio::test]
+    async fn a_scrub_replaces_a_damaged_key_as_long_as_another_node_has_it() {
+        let (network, folder) = (MemoryNetwork::default(), tempfile::tempdir().unwrap());
+        let [first, second] = [1, 2].map(|id| {
+            let files = KeyFiles { folder: folder.path().join(format!("{id}")) };
+            let log = LogClient::in_memory(NodeId(id), || LogTime(0));
+            Peers::start(files, Mesh::in_memory(&network, NodeId(id)), log)
+        });
+        let id = keys::id_of(&first.generate_key().await.unwrap());
+        let path = first.files.path(id);
+        let scrubber = KeyScrubber(first.clone());
+
+        std::fs::write(&path, "damage ".repeat(100)).unwrap();
+        assert_eq!(scrubber.scrub_keys([id].into()).await.unwrap().mended, [path.as_path()]);
+        assert!(first.files.read(id).await.is_some());
+
+        std::fs::write(&path, "damage").unwrap();
+        std::fs::remove_file(second.files.path(id)).unwrap();
+        assert_eq!(scrubber.scrub_keys([id].into()).await.unwrap().damaged, [path]);
+    }
 
     #[tokio::test]
     async fn a_key_reaches_the_connected_nodes_and_one_that_comes_later() {

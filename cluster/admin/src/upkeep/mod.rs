@@ -1,0 +1,258 @@
+//! Upkeep of a node's own files: the scrub reads them all, and a compaction rids them of what was
+//! deleted. Both outlast a request, so a node is asked to begin, and then how far it is. Only one
+//! node of a cluster works at a time, because both load its disk, and damaged rows stop it.
+//!
+//! Codemap: `model` the JSON; `schedule` the periodic scrub. The store scrubs the copies of
+//! stored files by itself.
+
+pub(crate) mod model;
+mod schedule;
+
+use std::{
+    fs,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use anyhow::Context as _;
+use cluster_raft::{ClusterHandle, DataFault, ReclaimStep, ScrubReport};
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use proto::time::LogTime;
+use tokio::{sync::mpsc, task::spawn_blocking};
+
+use self::{
+    model::{UpkeepOutcome, UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
+    schedule::ScrubSchedule,
+};
+use crate::{Process, faults::describe};
+
+/// Steps of a compaction that wait to be noted. It has about four.
+const STEPS_QUEUED_MAX: usize = 16;
+/// The unit of `st_blocks`.
+const BLOCK_BYTES: u64 = 512;
+
+/// Some files that a node keeps beside its log, its rows and the stored files.
+pub trait NodeFiles: Send + Sync {
+    /// What they are, such as "the search index".
+    fn name(&self) -> &'static str;
+
+    /// Reads them all, and mends what it can.
+    fn scrub(&self) -> BoxFuture<'_, anyhow::Result<ScrubReport>>;
+
+    /// Rids them of the text of deleted messages; `None` if they never have any.
+    fn erase_deleted(&self) -> Option<BoxFuture<'_, anyhow::Result<()>>> {
+        None
+    }
+}
+
+/// What a node's upkeep looks after.
+pub struct UpkeepSettings {
+    /// The data folder.
+    pub data: PathBuf,
+    /// The folder of the log and the rows in it.
+    pub cluster_folder: PathBuf,
+    /// `None`: only on request.
+    pub scrub_every: Option<Duration>,
+    /// All other files.
+    pub files: Vec<Arc<dyn NodeFiles>>,
+}
+
+/// The scrubs and compactions of this node.
+pub struct Upkeep {
+    cluster: ClusterHandle,
+    process: Arc<Process>,
+    cluster_folder: PathBuf,
+    files: Vec<Arc<dyn NodeFiles>>,
+    schedule: ScrubSchedule,
+    run: Mutex<Option<UpkeepRun>>,
+}
+
+impl Upkeep {
+    /// Until it is dropped, it scrubs when that is due, and answers other nodes through `process`.
+    #[must_use]
+    pub fn start(
+        settings: UpkeepSettings,
+        cluster: ClusterHandle,
+        process: Arc<Process>,
+    ) -> Arc<Self> {
+        let UpkeepSettings { data, cluster_folder, scrub_every, files } = settings;
+        let schedule = ScrubSchedule::new(&data, scrub_every);
+        let run = Mutex::default();
+        let upkeep = Arc::new(Self { cluster, process, cluster_folder, files, schedule, run });
+
+        upkeep.process.attach_upkeep(&upkeep);
+        if scrub_every.is_some() {
+            tokio::spawn(schedule::scrub_when_due(Arc::downgrade(&upkeep)));
+        }
+        upkeep
+    }
+
+    pub(crate) fn status(&self) -> UpkeepStatus {
+        UpkeepStatus {
+            run: self.run.lock().clone(),
+            is_scrub_due: self.schedule.is_due(self.cluster.now()),
+            obstacle: self.obstacle(),
+        }
+    }
+
+    /// Begins a run, which goes on whatever becomes of the caller.
+    pub(crate) fn begin(
+        self: Arc<Self>,
+        task: UpkeepTask,
+        by: &str,
+    ) -> Result<UpkeepRun, UpkeepRefusal> {
+        if let Some(obstacle) = self.obstacle() {
+            return Err(UpkeepRefusal::Obstacle(obstacle));
+        }
+
+        let started_at = self.cluster.now();
+        let run = UpkeepRun { task, started_at, steps: Vec::new(), outcome: None };
+        let mut current = self.run.lock();
+        if let Some(current) = current.as_ref().filter(|current| current.outcome.is_none()) {
+            return Err(UpkeepRefusal::Busy(current.task));
+        }
+        *current = Some(run.clone());
+        drop(current);
+
+        tracing::info!(by, "the {task} of this node's files begins");
+        tokio::spawn(self.work(task, started_at));
+        Ok(run)
+    }
+
+    fn obstacle(&self) -> Option<String> {
+        let faults = self.cluster.faults();
+        let hangs = faults.iter().any(|fault| matches!(fault, DataFault::DiskHangs { .. }));
+        hangs.then(|| "its disk hangs".to_owned())
+    }
+
+    async fn work(self: Arc<Self>, task: UpkeepTask, started_at: LogTime) {
+        // In a task of its own, a panic ends the run too, which would otherwise hold up all nodes.
+        let upkeep = Arc::clone(&self);
+        let worked = tokio::spawn(async move {
+            match task {
+                UpkeepTask::Scrub => upkeep.scrub().await,
+                UpkeepTask::Compact => upkeep.compact().await,
+            }
+        });
+        let mut outcome = worked.await.unwrap_or_else(|error| UpkeepOutcome {
+            error: Some(error.to_string()),
+            ..UpkeepOutcome::default()
+        });
+
+        if let Some(error) = &outcome.error {
+            tracing::warn!(error, "the {task} of this node's files did not finish");
+            outcome.stops_node = self.cluster.read(|_| ()).is_err();
+        } else {
+            tracing::info!("the {task} of this node's files has finished");
+        }
+        if task == UpkeepTask::Scrub {
+            self.process.faults.on_scrub_ended(outcome.error.as_deref());
+            match outcome.error {
+                None => self.schedule.on_scrubbed(started_at).await,
+                Some(_) => self.schedule.on_failed(self.cluster.now()),
+            }
+        }
+
+        if let Some(run) = self.run.lock().as_mut() {
+            run.outcome = Some(outcome);
+        }
+    }
+
+    fn on_step(&self, step: String) {
+        if let Some(run) = self.run.lock().as_mut() {
+            run.steps.push(step);
+        }
+    }
+
+    async fn scrub(&self) -> UpkeepOutcome {
+        let mut found = ScrubReport::default();
+        let mut errors = Vec::new();
+        for files in &self.files {
+            self.on_step(format!("reading {}", files.name()));
+            match files.scrub().await {
+                Ok(report) => add(&mut found, report),
+                Err(error) => errors.push(format!("{}: {error:#}", files.name())),
+            }
+        }
+        self.process.faults.on_scrubbed(&found.faults);
+
+        // Last, because damaged rows stop the node. The log remembers its own findings.
+        self.on_step("reading the log, the snapshot and the rows".to_owned());
+        match self.cluster.scrub().await {
+            Ok(report) => add(&mut found, report),
+            Err(error) => errors.push(format!("{:#}", anyhow::Error::new(error))),
+        }
+
+        UpkeepOutcome {
+            read_bytes: found.bytes,
+            faults: found.faults.iter().map(describe).collect(),
+            error: (!errors.is_empty()).then(|| errors.join("; ")),
+            ..UpkeepOutcome::default()
+        }
+    }
+
+    async fn compact(&self) -> UpkeepOutcome {
+        let bytes_before = self.used_bytes().await;
+        let compacted = self.erase_deleted().await;
+        UpkeepOutcome {
+            bytes_before,
+            bytes_after: self.used_bytes().await,
+            error: compacted.err().map(|error| format!("{error:#}")),
+            ..UpkeepOutcome::default()
+        }
+    }
+
+    async fn erase_deleted(&self) -> anyhow::Result<()> {
+        let (progress, mut steps) = mpsc::channel(STEPS_QUEUED_MAX);
+        let noting = async {
+            while let Some(step) = steps.recv().await {
+                self.on_step(in_words(&step));
+            }
+        };
+        let (reclaimed, ()) = tokio::join!(self.cluster.reclaim_space(progress), noting);
+        reclaimed?;
+
+        // Afterwards, because the node has caught up with all deletions by then.
+        for files in &self.files {
+            if let Some(erased) = files.erase_deleted() {
+                self.on_step(format!("rewriting {}", files.name()));
+                erased.await.context(files.name())?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn used_bytes(&self) -> u64 {
+        let folder = self.cluster_folder.clone();
+        // It fails only while the node stops, which the run's error says.
+        spawn_blocking(move || allocated_bytes(&folder)).await.unwrap_or(0)
+    }
+}
+
+fn add(all: &mut ScrubReport, part: ScrubReport) {
+    all.bytes += part.bytes;
+    all.faults.extend(part.faults);
+}
+
+fn in_words(step: &ReclaimStep) -> String {
+    match step {
+        ReclaimStep::MergeSegments => "merging the files of messages".to_owned(),
+        ReclaimStep::RewriteRows => "rewriting the other rows".to_owned(),
+        ReclaimStep::PurgeLog => "writing a snapshot and purging the log".to_owned(),
+        ReclaimStep::RemoveBackup(path) => format!("deleting {}", path.display()),
+    }
+}
+
+/// What a folder takes of its disk. Files that go meanwhile count as empty.
+fn allocated_bytes(folder: &Path) -> u64 {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let sizes = entries.map(|entry| match entry.metadata() {
+        Ok(found) if found.is_dir() => allocated_bytes(&entry.path()),
+        Ok(found) => found.blocks() * BLOCK_BYTES,
+        Err(_) => 0,
+    });
+    sizes.sum()
+}
