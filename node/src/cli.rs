@@ -49,9 +49,13 @@ pub(crate) struct Backup {
     /// `AWS_` variables. Only what it lacks is copied.
     #[arg(long, value_name = "LOCATION", conflicts_with = "check")]
     to: Option<PathBuf>,
-    /// After a whole backup, delete all but the newest N of that location.
+    /// After a whole backup, delete this cluster's that are older than its newest N whole ones.
     #[arg(long, value_name = "N", requires = "to", conflicts_with_all = ["file", "check"])]
     keep: Option<NonZeroUsize>,
+    /// Let `--keep` also delete the backups of other clusters, such as the one that this was
+    /// restored from.
+    #[arg(long, requires = "keep", conflicts_with_all = ["file", "check"])]
+    prune_other_clusters: bool,
     /// Leave out the recordings in the bucket of `live.store`.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_uploaded: bool,
@@ -205,7 +209,10 @@ impl Backup {
         let options = backup::Options {
             encoder: Encoder::new(self.compress, &self.encrypt_to)?,
             without_leader: self.without_leader,
-            keep: self.keep,
+            retention: self.keep.map(|keep| backup::Retention {
+                keep,
+                prunes_other_clusters: self.prune_other_clusters,
+            }),
             skips_uploaded: self.skip_uploaded,
         };
         match (&self.to, &self.file) {

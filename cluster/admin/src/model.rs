@@ -155,7 +155,7 @@ pub(crate) struct Status {
     pub(crate) warnings: Vec<String>,
     /// The feature level.
     pub(crate) level: Option<LevelStatus>,
-    /// Stored bytes and their copies.
+    /// Stored bytes and their copies. Its lists are empty if they were not counted in time.
     #[serde(default)]
     pub(crate) storage: Option<storage_store::Status>,
     /// Missing if none is recorded.

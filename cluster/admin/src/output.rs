@@ -70,7 +70,7 @@ pub(crate) fn show(status: &Status) -> anyhow::Result<()> {
         say(&format!("cluster {id}"))?;
     }
     show_level(status)?;
-    if let Some(storage) = &status.storage {
+    if let Some(storage) = status.storage.as_ref().filter(|store| !store.collections.is_empty()) {
         show_storage(storage)?;
     }
     show_last_backup(status)?;

@@ -333,7 +333,8 @@ async fn nodes(State(admin): Shared) -> Json<Status> {
         }),
         version: admin.cluster.program().to_owned(),
         warnings,
-        storage: storage.ok(),
+        // `stoa backup` takes a node without this field for one that has no store.
+        storage: Some(storage.unwrap_or_default()),
         last_backup: admin.last_backup(),
         nodes: status.nodes.into_iter().map(node).collect(),
         level: Some(LevelStatus { current, highest, waits_for }),

@@ -20,7 +20,7 @@ use std::{
 };
 
 use proto::id::NodeId;
-use state_machine::objects::{Collection, Object, ObjectId, PartName};
+use state_machine::objects::{Collection, Object, ObjectId, Part, PartName};
 use storage_io::{
     checked::{BlockSums, UNSUMMED_BYTES_MAX},
     disk,
@@ -297,6 +297,15 @@ impl Folder {
         fs::rename(self.copy(name), self.damaged().join(name.to_string())).await
     }
 
+    /// Undoes [`Self::quarantine`] if the file is sound after all, and says whether it did. An
+    /// error of the disk may pass, and a file may have been read while it was being copied in.
+    pub(crate) async fn put_back_if_sound(&self, name: &PartName, part: &Part) -> bool {
+        let path = self.damaged().join(name.to_string());
+        fs::metadata(&path).await.is_ok_and(|file| file.len() == part.bytes)
+            && disk::sha256(&path).await.is_ok_and(|sha256| sha256 == part.sha256)
+            && self.keep(&path, name).await.is_ok()
+    }
+
     /// Removes all that this node has of an object.
     pub(crate) async fn remove(&self, id: &ObjectId) -> io::Result<()> {
         for variant in id.collection().variants() {
@@ -349,4 +358,30 @@ pub async fn stems_in<Id: FromStr + Ord + Send + 'static>(folder: PathBuf) -> io
         Ok(ids)
     };
     tokio::task::spawn_blocking(list).await?
+}
+
+#[cfg(test)]
+mod tests {
+    use state_machine::files::Variant;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_copy_that_was_set_aside_comes_back_only_if_it_is_sound() {
+        let root = std::env::temp_dir().join(format!("stoa-{:016x}", rand::random::<u64>()));
+        let folder = Folder::at(root.clone());
+        let name = "a".repeat(32).parse::<ObjectId>().unwrap().part(Variant::Original);
+        let written = folder.temporary().await.unwrap();
+        fs::write(&written, "sound").await.unwrap();
+        let sha256 = disk::sha256(&written).await.unwrap();
+        let part = Part { variant: Variant::Original, bytes: 5, sha256 };
+        folder.keep(&written, &name).await.unwrap();
+        folder.quarantine(&name).await.unwrap();
+
+        assert!(!folder.put_back_if_sound(&name, &Part { sha256: [0; 32], ..part }).await);
+        assert!(!folder.copy(&name).exists());
+        assert!(folder.put_back_if_sound(&name, &part).await);
+        assert_eq!(fs::read(folder.copy(&name)).await.unwrap(), b"sound");
+        fs::remove_dir_all(root).await.unwrap();
+    }
 }

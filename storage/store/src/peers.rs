@@ -233,6 +233,10 @@ impl Volume {
         range: Range<u64>,
     ) -> io::Result<Bytes> {
         let is_being_copied = self.transfers.on_fetch(&name.object, node);
+        // This asks only whether there is a copy, and must not wait until one without sums is read.
+        if range.is_empty() {
+            return Ok(self.folder.read_unverified(name, bytes, range).await?.into());
+        }
         if let Some(part) = self.known_parts.get(name) {
             return LocalCopy::stored(self, name.clone(), part).read(range).await;
         }

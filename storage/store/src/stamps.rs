@@ -23,7 +23,7 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use crate::{Store, Volume, peers::StoreRequest, stems_in};
+use crate::{LocalNode, Store, Volume, peers::StoreRequest, stems_in};
 
 /// The pause after a stamp could not be written.
 const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_hours(1));
@@ -64,23 +64,30 @@ impl StampedBucket {
     }
 
     /// A bucket that does not answer keeps the warning that it had.
-    async fn warning(&self) -> Option<String> {
+    async fn warning(&self, has_id: bool) -> Option<String> {
         let now = Instant::now();
         let is_trusted = self.trusted_until.lock().is_some_and(|until| now < until);
         if !is_trusted || self.warning.lock().is_some() {
             *self.trusted_until.lock() = Some(now + TRUSTED_FOR);
-            let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp()).await;
+            let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp(has_id)).await;
         }
         self.warning.lock().clone()
     }
 
-    async fn read_stamp(&self) -> io::Result<()> {
-        let ownership = self.bucket.ownership().await?;
-        *self.warning.lock() = match &ownership {
+    async fn read_stamp(&self, has_id: bool) -> io::Result<()> {
+        let location = self.bucket.location("");
+        let warning = match self.bucket.ownership().await? {
+            Ownership::Own => None,
             Ownership::Foreign(foreign) => Some(format!("The stamp {foreign}.")),
-            Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => None,
+            Ownership::Unreadable => has_id.then(|| {
+                format!("The keys may not read the stamp of {location}, so nothing is deleted there.")
+            }),
+            Ownership::Unstamped => self.bucket.stamp().await.err().map(|error| {
+                format!("The stamp of {location} cannot be written, so another cluster could delete there: {error}.")
+            }),
         };
-        if ownership == Ownership::Unstamped { self.bucket.stamp().await } else { Ok(()) }
+        *self.warning.lock() = warning;
+        Ok(())
     }
 }
 
@@ -149,10 +156,25 @@ impl Store {
         Ok(TakenOver { buckets, nodes, failed_nodes })
     }
 
-    /// A sentence for each bucket that has another cluster's stamp.
+    /// A sentence for each bucket whose stamp is another cluster's, or cannot be read or written.
     pub(crate) async fn foreign_buckets(&self) -> Vec<String> {
-        let warnings = join_all(self.0.buckets.iter().map(StampedBucket::warning)).await;
+        let Ok(own) = self.0.node.settled_cluster() else { return Vec::new() };
+        let has_id = own.is_some();
+        let warnings = join_all(self.0.buckets.iter().map(|bucket| bucket.warning(has_id))).await;
         warnings.into_iter().flatten().collect()
+    }
+}
+
+impl LocalNode {
+    /// `None`: the cluster has no id. The error says that it has one, which this node does not know
+    /// just now, so that no stamp can be judged.
+    fn settled_cluster(&self) -> io::Result<Option<ClusterIdentity>> {
+        match self.log.cluster() {
+            None if self.log.level() >= Level::RELEASE_0_4 => {
+                Err(io::Error::other("the cluster's id is not known yet"))
+            }
+            own => Ok(own),
+        }
     }
 }
 
@@ -161,10 +183,12 @@ impl Volume {
     /// without a stamp gets one if its copies are this cluster's.
     ///
     /// # Errors
-    /// The disk fails, or the log does not answer.
+    /// The disk fails, or the log does not answer or does not know the cluster's id yet.
     pub async fn stamp_folder(&self) -> io::Result<bool> {
         let stamp = self.read_stamp().await?;
-        let is_own = match (self.node.log.cluster(), stamp) {
+        let own =
+            if stamp.is_some() { self.node.settled_cluster()? } else { self.node.log.cluster() };
+        let is_own = match (own, stamp) {
             (None, stamp) => stamp.is_none(),
             (Some(own), Some(stamp)) if own.id == stamp => true,
             (Some(own), stamp) => {
@@ -190,10 +214,12 @@ impl Volume {
 
     /// Removes all that this node has of an object, unless the folder has another cluster's stamp.
     pub(crate) async fn remove_unless_foreign(&self, id: &ObjectId) -> io::Result<()> {
-        let own = self.node.log.cluster().map(|own| own.id);
-        if self.read_stamp().await?.is_some_and(|stamp| Some(stamp) != own) {
-            *self.is_folder_foreign.lock() = true;
-            return Ok(());
+        if let Some(stamp) = self.read_stamp().await? {
+            let own = self.node.settled_cluster().inspect_err(|_| self.agenda.request_sweep())?;
+            if own.is_none_or(|own| own.id != stamp) {
+                *self.is_folder_foreign.lock() = true;
+                return Ok(());
+            }
         }
         self.folder.remove(id).await
     }

@@ -25,7 +25,7 @@ const LOST_LISTED_MAX: usize = 100;
 const FAILURES_REPORTED_MAX: usize = 5;
 
 /// The store in the whole cluster.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
     /// Each collection.
@@ -34,7 +34,7 @@ pub struct Status {
     pub nodes: Vec<NodeStatus>,
     /// The first 100 lost objects.
     pub lost: Vec<LostObject>,
-    /// A sentence for each bucket that has another cluster's stamp.
+    /// A sentence for each bucket whose stamp is another cluster's, or cannot be read or written.
     #[serde(default)]
     pub foreign_buckets: Vec<String>,
 }

@@ -126,9 +126,11 @@ impl Volume {
     }
 
     /// Makes this node's copy of an object from those of others, unless it has a sound one.
+    /// `ResourceBusy` says nothing of the others' copies: this node stands aside.
     pub(crate) async fn take_copy(self: &Arc<Self>, object: &Object) -> io::Result<()> {
         if let Some(reason) = self.reason_to_stand_aside() {
-            return Err(io::Error::other(format!("it takes no copies: {reason}")));
+            let refusal = format!("it takes no copies: {reason}");
+            return Err(io::Error::new(io::ErrorKind::ResourceBusy, refusal));
         }
 
         let _only_one = self.locks.lock(&object.id).await;
@@ -140,9 +142,13 @@ impl Volume {
                 continue;
             }
             let path = self.folder.create_temporary().await?;
-            let sums = self.download(object, part, &path).await?;
-
             let name = object.id.part(part.variant);
+            let sums = match self.download(object, part, &path).await {
+                Ok(sums) => sums,
+                Err(_) if self.folder.put_back_if_sound(&name, part).await => continue,
+                Err(error) => return Err(error),
+            };
+
             let kept = self.folder.keep(&path, &name).await;
             disk::remove(&path).await?;
             kept?;

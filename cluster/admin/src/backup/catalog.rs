@@ -24,7 +24,7 @@ pub(super) enum OwnFile {
     Rows,
     /// The list of the recordings of the bucket.
     Uploaded,
-    /// The keys of the shared files that it needs, where they cannot be read from plain rows.
+    /// The stored sizes and the keys of the shared files that it needs, unless it is plain.
     Files,
     Manifest,
     Unfinished,
@@ -88,6 +88,12 @@ impl Backup {
 
     pub(super) fn sound_manifest(&self) -> Option<&Manifest> {
         self.manifest.as_ref().ok()?.as_ref()
+    }
+
+    /// Whether it was confirmed and whole when it was made. Those of 0.3.0 do not tell, and pass.
+    pub(super) fn was_good(&self) -> bool {
+        let is_good = |manifest: &Manifest| manifest.confirmed && manifest.whole;
+        self.manifest.as_ref().is_ok_and(|manifest| manifest.as_ref().is_none_or(is_good))
     }
 
     /// `None`: the files are no backup, or an unfinished one.

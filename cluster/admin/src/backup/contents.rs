@@ -1,6 +1,7 @@
 //! Finding the backup that the operator names, and reading its rows and lists.
 
 use std::{
+    collections::BTreeMap,
     fs::File,
     io,
     os::unix::fs::FileTypeExt as _,
@@ -176,10 +177,21 @@ impl Stored {
         if let Some(fault) = self.manifest_fault(true) {
             bail!(fault);
         }
-        let list = self.read_list(OwnFile::Files).await?;
-        let list = list.map_err(|flaw| anyhow!(self.fault(OwnFile::Files, &flaw)))?;
-        let keys = String::from_utf8(list)?;
-        Ok(keys.lines().map(|key| SharedFile { key: key.to_owned(), content: None }).collect())
+        let sizes = self.stored_sizes().await?;
+        let sizes = sizes.map_err(|flaw| anyhow!(self.fault(OwnFile::Files, &flaw)))?;
+        Ok(sizes.into_keys().map(|key| SharedFile { key, content: None }).collect())
+    }
+
+    /// The sizes with which its shared files were stored, by key. A plain backup has no such list.
+    pub(super) async fn stored_sizes(&self) -> Verified<BTreeMap<String, u64>> {
+        let entry = |line: &str| {
+            let (bytes, key) = line.split_once(' ')?;
+            Some((key.to_owned(), bytes.parse().ok()?))
+        };
+        Ok(self.read_list(OwnFile::Files).await?.and_then(|list| {
+            let sizes: Option<_> = String::from_utf8_lossy(&list).lines().map(entry).collect();
+            sizes.ok_or_else(|| Flaw::Unreadable(io::ErrorKind::InvalidData.into()))
+        }))
     }
 
     /// Compares the rows, their list and `files` with their checksums, and decodes nothing. Returns

@@ -1,6 +1,6 @@
 //! `stoa backup`: making a backup of a running cluster.
 
-use std::{collections::BTreeMap, num::NonZeroUsize, path::Path, time::Duration};
+use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::stream;
@@ -18,7 +18,8 @@ use super::{
     lock::Lock,
     manifest::Manifest,
     position::{Break, Position},
-    prune::prune,
+    prune::{Retention, prune},
+    reader::SharedFile,
     rows::{self, Rows},
     show_faults,
     uploaded::UploadedRecordings,
@@ -43,8 +44,8 @@ pub struct Options {
     pub encoder: Encoder,
     /// Whether to go on if no leader confirms that the node's rows are current.
     pub without_leader: bool,
-    /// After a whole backup, all but so many are deleted, with the files that only those needed.
-    pub keep: Option<NonZeroUsize>,
+    /// After a whole backup, older ones are deleted, with the files that only those needed.
+    pub retention: Option<Retention>,
     /// Whether the recordings in the bucket of `live.store` are left out.
     pub skips_uploaded: bool,
 }
@@ -94,7 +95,7 @@ pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyh
 pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {
     let location = Location::parse(to)?;
     let lock = Lock::take(&location, target.clock.now()).await?;
-    let written = write_locked(target, &location, options).await;
+    let written = write_locked(target, &location, &lock, options).await;
 
     if let Location::Folder(folder) = &location {
         let _goes_with_the_next = disk::remove(&folder.join(PARTIAL)).await;
@@ -106,6 +107,7 @@ pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::
 async fn write_locked(
     target: &Client,
     location: &Location,
+    lock: &Lock,
     options: &Options,
 ) -> anyhow::Result<()> {
     let catalog = Catalog::read(location).await?;
@@ -117,10 +119,11 @@ async fn write_locked(
     );
     catalog.delete_unfinished().await?;
 
-    let writer = Writer::new(location, &options.encoder).await?;
+    let writer = Writer::new(location, &catalog, &options.encoder).await?;
     let mut copied = Copied::default();
     let contents = gather(target, &catalog, &writer, options, &mut copied).await?;
     let name = catalog.next_name(target.clock.now());
+    lock.confirm().await?;
     commit(&catalog, &writer, &name, &contents).await?;
 
     let Contents { rows, uploaded, faults } = contents;
@@ -138,8 +141,8 @@ async fn write_locked(
     if rows.is_unconfirmed {
         return Ok(());
     }
-    if let Some(keep) = options.keep {
-        prune(location, &name, keep).await?;
+    if let Some(retention) = options.retention {
+        prune(location, lock, &name, retention).await?;
     }
     if let Err(error) = report(target, &rows.position).await {
         warn(&format!("the backup is stored, but the cluster has not recorded that: {error:#}"));
@@ -237,7 +240,7 @@ pub(super) async fn commit(
     name: &str,
     contents: &Contents,
 ) -> anyhow::Result<()> {
-    let Contents { rows, uploaded, .. } = contents;
+    let Contents { rows, uploaded, faults } = contents;
     let (location, encoding) = (writer.location, writer.encoder.encoding());
     let mut checksums = BTreeMap::new();
     catalog.begin(name).await?;
@@ -261,7 +264,8 @@ pub(super) async fn commit(
 
         let key = OwnFile::Files.key(name, encoding);
         let files = contents.shared_files(encoding);
-        let list: String = files.into_iter().map(|file| file.key + "\n").collect();
+        let line = |file: &SharedFile| format!("{} {}\n", writer.stored_bytes(file), file.key);
+        let list: String = files.iter().map(line).collect();
         location.put_bytes(&key, list.as_bytes()).await?;
         checksums.insert(key, checksum_text(list.as_bytes()));
     }
@@ -270,6 +274,7 @@ pub(super) async fn commit(
         name: name.to_owned(),
         position: rows.position.clone(),
         confirmed: !rows.is_unconfirmed,
+        whole: faults.is_empty(),
         omissions: uploaded.omissions.len(),
         supersedes: catalog.names_after(name),
         checksums,

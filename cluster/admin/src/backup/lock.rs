@@ -2,12 +2,15 @@
 
 use std::{
     fs::{File, TryLockError},
+    hash::{BuildHasher as _, RandomState},
     path::Path,
+    sync::Arc,
     time::Duration,
 };
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use axum::body::Bytes;
+use parking_lot::Mutex;
 use proto::time::LogTime;
 use storage_io::{Bucket, disk};
 use tokio::task::JoinHandle;
@@ -23,7 +26,39 @@ const EXPIRES_AFTER_MS: u64 = 120_000;
 /// Keeps other backups out until it is released.
 pub(super) enum Lock {
     File { _locked: File },
-    Lease { bucket: Bucket, key: String, renewing: JoinHandle<()> },
+    Lease { lease: Arc<Lease>, renewing: JoinHandle<()> },
+}
+
+/// The file of a running backup in a bucket.
+pub(super) struct Lease {
+    bucket: Bucket,
+    key: String,
+    renewals: Mutex<Renewals>,
+}
+
+/// When a lease was written, by the store's clock, which goes on while this machine is suspended.
+#[derive(Default)]
+struct Renewals {
+    last_ms: Option<u64>,
+    has_lapsed: bool,
+}
+
+impl Renewals {
+    fn record(&mut self, at_ms: u64) {
+        self.has_lapsed |= self.last_ms.is_some_and(|last_ms| last_ms + EXPIRES_AFTER_MS < at_ms);
+        self.last_ms = self.last_ms.max(Some(at_ms));
+    }
+}
+
+impl Lease {
+    /// Returns the store's time.
+    async fn renew(&self) -> std::io::Result<u64> {
+        let text = Bytes::from_static(b"a backup is running\n");
+        self.bucket.put_bytes(&self.key, text, "text/plain").await?;
+        let now_ms = self.bucket.describe(&self.key).await?.modified_ms;
+        self.renewals.lock().record(now_ms);
+        Ok(now_ms)
+    }
 }
 
 impl Lock {
@@ -34,10 +69,22 @@ impl Lock {
         }
     }
 
+    /// Fails if another backup may have run since the lock was taken, and deleted this one's files.
+    pub(super) async fn confirm(&self) -> anyhow::Result<()> {
+        let Self::Lease { lease, .. } = self else { return Ok(()) };
+        let shown = lease.bucket.location(&lease.key);
+        lease.renew().await.with_context(|| format!("renewing {shown}"))?;
+        ensure!(
+            !lease.renewals.lock().has_lapsed,
+            "{shown} was not renewed for two minutes, so another backup may have run meanwhile. Run the command again"
+        );
+        Ok(())
+    }
+
     pub(super) async fn release(self) {
-        if let Self::Lease { bucket, key, renewing } = self {
+        if let Self::Lease { lease, renewing } = self {
             renewing.abort();
-            let _expires_by_itself = bucket.delete(&key).await;
+            let _expires_by_itself = lease.bucket.delete(&lease.key).await;
         }
     }
 
@@ -59,13 +106,15 @@ impl Lock {
     /// Not every store has conditional writes. Of two that write first and list then, at least one
     /// sees the other.
     async fn of_bucket(bucket: &Bucket, now: LogTime) -> anyhow::Result<Self> {
-        let key = format!("{LEASES}/{}-{}", now.0, std::process::id());
+        // Containers that one schedule starts have the same time and the same process id.
+        let key = format!("{LEASES}/{}-{:016x}", now.0, RandomState::new().hash_one(now.0));
+        let lease = Arc::new(Lease { bucket: bucket.clone(), key, renewals: Mutex::default() });
         let writing = || format!("writing to {}", bucket.location(""));
-        renew(bucket, &key).await.with_context(writing)?;
-        let rival = find_rival(bucket, &key).await.with_context(writing);
+        let now_ms = lease.renew().await.with_context(writing)?;
+        let rival = find_rival(bucket, &lease.key, now_ms).await.with_context(writing);
 
-        let renewing = tokio::spawn(keep_renewing(bucket.clone(), key.clone()));
-        let lock = Self::Lease { bucket: bucket.clone(), key, renewing };
+        let renewing = tokio::spawn(keep_renewing(Arc::clone(&lease)));
+        let lock = Self::Lease { lease, renewing };
         if matches!(rival, Ok(None)) {
             return Ok(lock);
         }
@@ -80,8 +129,7 @@ impl Lock {
 }
 
 /// The key of another lease that has not expired. Only the store's clock is compared.
-async fn find_rival(bucket: &Bucket, own: &str) -> std::io::Result<Option<String>> {
-    let now_ms = bucket.describe(own).await?.modified_ms;
+async fn find_rival(bucket: &Bucket, own: &str, now_ms: u64) -> std::io::Result<Option<String>> {
     for lease in bucket.list(LEASES, "", usize::MAX).await? {
         if lease.modified_ms + EXPIRES_AFTER_MS < now_ms {
             bucket.delete(&lease.name).await?;
@@ -92,14 +140,25 @@ async fn find_rival(bucket: &Bucket, own: &str) -> std::io::Result<Option<String
     Ok(None)
 }
 
-async fn keep_renewing(bucket: Bucket, key: String) {
+async fn keep_renewing(lease: Arc<Lease>) {
     loop {
         tokio::time::sleep(RENEW_EVERY).await;
         // A store that stays away fails the backup itself.
-        let _is_tried_again = renew(&bucket, &key).await;
+        let _is_tried_again = lease.renew().await;
     }
 }
 
-async fn renew(bucket: &Bucket, key: &str) -> std::io::Result<()> {
-    bucket.put_bytes(key, Bytes::from_static(b"a backup is running\n"), "text/plain").await
+#[cfg(test)]
+mod tests {
+    use super::{EXPIRES_AFTER_MS, Renewals};
+
+    #[test]
+    fn a_lease_that_has_expired_once_stays_lapsed() {
+        let mut renewals = Renewals::default();
+        let lapses = [5, 6, 8, 8].map(|periods| {
+            renewals.record(periods * EXPIRES_AFTER_MS);
+            renewals.has_lapsed
+        });
+        assert_eq!(lapses, [false, false, true, true]);
+    }
 }

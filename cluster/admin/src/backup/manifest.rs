@@ -17,6 +17,8 @@ pub(super) struct Manifest {
     pub(super) position: Position,
     /// Whether a leader confirmed that the rows were current.
     pub(super) confirmed: bool,
+    /// Whether it lacked nothing when it was made.
+    pub(super) whole: bool,
     /// How many recordings it lacks.
     pub(super) omissions: usize,
     /// Older backups to which a wrong clock has given later names.

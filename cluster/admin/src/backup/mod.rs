@@ -44,6 +44,7 @@ pub use self::{
     check::check,
     create::{Options, write_file, write_to},
     encoding::{Encoder, Identities},
+    prune::Retention,
     restore::{Restoration, restore},
     restore_mark::refuse_unfinished_restore,
 };

@@ -40,8 +40,13 @@ impl Position {
         }
     }
 
-    /// Checks that this has all that `earlier` had, so that it may take its place.
+    /// Checks that this may follow `earlier` as the newest backup of a location.
     pub(super) fn continues(&self, earlier: &Self) -> Result<(), Break> {
+        // The original still runs, so `earlier` is of a trial restore, which must not lock it out.
+        if let Some(fork) = self.cluster.as_ref().and_then(|own| earlier.restored_from.get(own)) {
+            return if self.index < *fork { Err(Break::Behind) } else { Ok(()) };
+        }
+
         // A backup without an id can be told from another cluster's only by its index.
         if let Some(owner) = earlier.cluster.as_ref().filter(|_| self.cluster != earlier.cluster) {
             let fork = *self.restored_from.get(owner).ok_or(Break::OtherCluster)?;
@@ -50,6 +55,12 @@ impl Position {
             }
         }
         if self.index < earlier.index { Err(Break::Behind) } else { Ok(()) }
+    }
+
+    /// Whether `other` is a backup of this very cluster. One without an id is from before it got
+    /// its own, unless it was restored from a cluster that had one.
+    pub(super) fn owns(&self, other: &Self) -> bool {
+        self.cluster == other.cluster || (other.cluster.is_none() && self.restored_from.is_empty())
     }
 
     /// Such as "cluster 5c1f…".
@@ -90,6 +101,17 @@ pub(super) mod tests {
         ] {
             assert_eq!(next.continues(&newest), verdict, "{next}");
         }
+    }
+
+    #[test]
+    fn a_trial_restore_neither_owns_the_backups_of_the_original_nor_locks_it_out() {
+        let trial = Position { restored_from: [("a".into(), 50)].into(), ..at(Some("b"), 90) };
+        let original = at(Some("a"), 60);
+        assert_eq!(original.continues(&trial), Ok(()));
+        assert_eq!(at(Some("a"), 49).continues(&trial), Err(Break::Behind));
+
+        assert!(!trial.owns(&original) && !trial.owns(&at(None, 9)));
+        assert!(!original.owns(&trial) && original.owns(&at(None, 9)));
     }
 
     #[test]

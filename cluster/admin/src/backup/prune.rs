@@ -10,6 +10,7 @@ use super::{
     contents::Stored,
     encoding::{Encoding, Identities},
     location::Location,
+    lock::Lock,
     reader::{CHECKSUM_SUFFIX, SharedFile},
     show_faults,
     uploaded::is_recording_name,
@@ -20,18 +21,28 @@ use crate::output::{quantity, say};
 
 const NOT_WHOLE: &str = "the new backup is not whole, so no older one was deleted";
 
+/// Which backups stay.
+#[derive(Clone, Copy)]
+pub struct Retention {
+    /// So many that are confirmed and whole, and all that are newer than the oldest of those.
+    pub keep: NonZeroUsize,
+    /// Whether backups of other or unknown clusters are deleted like this cluster's.
+    pub prunes_other_clusters: bool,
+}
+
 /// Deletes all but the newest backups, of which `newest` was just made.
 pub(super) async fn prune(
     location: &Location,
+    lock: &Lock,
     newest: &str,
-    keep: NonZeroUsize,
+    retention: Retention,
 ) -> anyhow::Result<()> {
     let catalog = Catalog::read(location).await?;
     let stored = |backup: &Backup| Stored::new(location, backup, &Identities::default());
-    let (new, mut old): (Vec<Stored>, Vec<Stored>) =
+    let (new, earlier): (Vec<Stored>, Vec<Stored>) =
         catalog.backups.iter().map(stored).partition(|stored| stored.backup.name == newest);
     let new = new.first().context(NOT_WHOLE)?;
-    let kept = old.split_off(old.len().saturating_sub(keep.get() - 1));
+    let (kept, old) = split_kept(new, earlier, retention).await?;
 
     let files = new.needs().await.context(NOT_WHOLE)?;
     if !old.is_empty() {
@@ -41,12 +52,14 @@ pub(super) async fn prune(
     }
 
     // The rows go first, so that no backup is left that lacks its objects.
+    lock.confirm().await?;
     for stored in &old {
         catalog.delete(&stored.backup.name).await?;
     }
     let deleted = match needed_by(&kept).await {
         Ok(mut needed) => {
             needed.extend(files.into_iter().map(|file| file.key));
+            lock.confirm().await?;
             delete_all_but(location, &needed).await?
         }
         Err(error) => {
@@ -57,6 +70,41 @@ pub(super) async fn prune(
 
     let backups = quantity(old.len(), "older backup");
     say(&format!("{backups} and {} were deleted", quantity(deleted, "file")))
+}
+
+/// Splits the `earlier` backups into those that stay and those that go.
+async fn split_kept(
+    new: &Stored,
+    earlier: Vec<Stored>,
+    retention: Retention,
+) -> anyhow::Result<(Vec<Stored>, Vec<Stored>)> {
+    let own = new.position().await?.context(NOT_WHOLE)?;
+    let (mut kept, mut old) = (Vec::new(), Vec::new());
+    let mut still_wanted = retention.keep.get() - 1;
+    let mut foreign = 0;
+
+    for stored in earlier.into_iter().rev() {
+        let may_delete = retention.prunes_other_clusters
+            || stored.position().await?.is_some_and(|position| own.owns(&position));
+        if !may_delete {
+            foreign += 1;
+            kept.push(stored);
+        } else if still_wanted > 0 {
+            still_wanted -= usize::from(stored.backup.was_good());
+            kept.push(stored);
+        } else {
+            old.push(stored);
+        }
+    }
+
+    if foreign > 0 {
+        warn(&format!(
+            "--keep leaves {} alone, of another cluster or too damaged to tell whose. If this is a trial restore, stop its backups to this location. If that cluster is gone for good, add --prune-other-clusters",
+            quantity(foreign, "backup")
+        ));
+    }
+    old.reverse();
+    Ok((kept, old))
 }
 
 /// The files of the new backup that are read before the `old` ones go: in a folder, all.

@@ -18,7 +18,7 @@ use super::{
     location::Location,
     lock::Lock,
     position::tests::at,
-    prune::prune,
+    prune::{Retention, prune},
     reader::{Flaw, Reader},
     restore_mark::{RestoreMark, refuse_unfinished_restore},
     rows::{Inventory, Rows, has_caught_up},
@@ -46,9 +46,19 @@ impl Vault {
 
     /// Adds a backup with recordings whose names are their bytes, and returns its name.
     async fn add(&self, hour: u64, recordings: &[&'static str]) -> String {
+        self.add_changed(hour, recordings, |_| {}).await
+    }
+
+    async fn add_changed(
+        &self,
+        hour: u64,
+        recordings: &[&'static str],
+        change: fn(&mut Contents),
+    ) -> String {
         let now = LogTime(hour * HOUR_MS);
         let _lock = Lock::take(&self.location, now).await.unwrap();
-        let writer = Writer::new(&self.location, &self.encoder).await.unwrap();
+        let catalog = Catalog::read(&self.location).await.unwrap();
+        let writer = Writer::new(&self.location, &catalog, &self.encoder).await.unwrap();
         let mut uploaded = UploadedRecordings::new();
         for name in recordings {
             let file = shared_file(&recording(name), self.encoder.encoding());
@@ -63,11 +73,17 @@ impl Vault {
         fs::write(file.path(), "secret rows").unwrap();
         let (position, inventory) = (at(Some("a"), 7), Inventory::default());
         let rows = Rows { file, position, inventory, is_unconfirmed: false };
-        let catalog = Catalog::read(&self.location).await.unwrap();
         let name = catalog.next_name(now);
-        let contents = Contents { rows, uploaded, faults: Vec::new() };
+        let mut contents = Contents { rows, uploaded, faults: Vec::new() };
+        change(&mut contents);
         commit(&catalog, &writer, &name, &contents).await.unwrap();
         name
+    }
+
+    async fn prune(&self, keep: usize, prunes_other_clusters: bool) -> anyhow::Result<()> {
+        let lock = Lock::take(&self.location, LogTime(0)).await.unwrap();
+        let retention = Retention { keep: NonZeroUsize::new(keep).unwrap(), prunes_other_clusters };
+        prune(&self.location, &lock, &self.names().await.pop().unwrap(), retention).await
     }
 
     async fn names(&self) -> Vec<String> {
@@ -161,14 +177,57 @@ async fn pruning_needs_no_key_and_deletes_nothing_for_a_damaged_backup() {
     let sound = fs::read(&shared).unwrap();
 
     fs::write(&shared, "rot").unwrap();
-    assert!(prune(&vault.location, &newest, NonZeroUsize::MIN).await.is_err());
+    assert!(vault.prune(1, false).await.is_err());
     assert_eq!((vault.names().await.len(), vault.files("uploaded").await.len()), (2, 4));
 
     fs::write(&shared, sound).unwrap();
-    prune(&vault.location, &newest, NonZeroUsize::MIN).await.unwrap();
+    vault.prune(1, false).await.unwrap();
     assert_eq!(vault.names().await, [newest]);
     assert_eq!((vault.files("rows").await.len(), vault.files("uploaded").await.len()), (4, 2));
     assert!(vault.is_whole().await);
+}
+
+#[tokio::test]
+async fn only_confirmed_and_whole_backups_count_as_kept() {
+    let vault = Vault::new();
+    vault.add(1, &[]).await;
+    let kept = [
+        vault.add(2, &[]).await,
+        vault.add_changed(3, &[], |contents| contents.rows.is_unconfirmed = true).await,
+        vault.add_changed(4, &[], |contents| contents.faults.push("it is lost".into())).await,
+        vault.add(5, &[]).await,
+    ];
+    vault.prune(2, false).await.unwrap();
+    assert_eq!(vault.names().await, kept);
+}
+
+#[tokio::test]
+async fn backups_of_other_and_unknown_clusters_are_pruned_only_on_request() {
+    let vault = Vault::new();
+    let of_other = |contents: &mut Contents| contents.rows.position = at(Some("b"), 7);
+    let other = vault.add_changed(1, &["theirs"], of_other).await;
+    vault.add(2, &[]).await;
+    let unknown = vault.add(3, &[]).await;
+    let newest = vault.add(4, &[]).await;
+    fs::write(vault.folder.path().join(format!("rows/{unknown}.manifest")), "rot").unwrap();
+
+    vault.prune(1, false).await.unwrap();
+    assert_eq!(vault.names().await, [other, unknown, newest.clone()]);
+    assert_eq!(vault.files("uploaded").await.len(), 2);
+
+    vault.prune(1, true).await.unwrap();
+    assert_eq!((vault.names().await, vault.files("uploaded").await), (vec![newest], vec![]));
+}
+
+#[tokio::test]
+async fn an_encrypted_file_that_was_cut_is_copied_again() {
+    let vault = Vault::new();
+    vault.add(1, &["talk"]).await;
+    for (hour, rest) in [(2, "age"), (3, "")] {
+        fs::write(vault.folder.path().join(vault.key_of("talk")), rest).unwrap();
+        vault.add(hour, &["talk"]).await;
+        assert!(vault.is_whole().await);
+    }
 }
 
 #[tokio::test]

@@ -8,7 +8,9 @@ use futures_util::Stream;
 use storage_store::Collection;
 
 use super::{
-    encoding::{Encoded, Encoder},
+    catalog::Catalog,
+    contents::Stored,
+    encoding::{Encoded, Encoder, Encoding, Identities},
     fetch::{Cause, is_interruption},
     location::Location,
     reader::SharedFile,
@@ -21,21 +23,37 @@ pub(super) struct Writer<'a> {
     pub(super) encoder: &'a Encoder,
     /// The sizes of the shared files that are there.
     present: RefCell<BTreeMap<String, u64>>,
+    /// The sizes with which compressed and encrypted files were stored.
+    recorded: RefCell<BTreeMap<String, u64>>,
 }
 
 impl<'a> Writer<'a> {
-    pub(super) async fn new(location: &'a Location, encoder: &'a Encoder) -> anyhow::Result<Self> {
-        Ok(Self { location, encoder, present: list_shared(location).await?.into() })
+    pub(super) async fn new(
+        location: &'a Location,
+        catalog: &Catalog,
+        encoder: &'a Encoder,
+    ) -> anyhow::Result<Self> {
+        let recorded = recorded_sizes(location, catalog, encoder.encoding()).await?;
+        let present = list_shared(location).await?;
+        Ok(Self { location, encoder, present: present.into(), recorded: recorded.into() })
     }
 
     /// Whether a file is there, as far as a listing tells.
     pub(super) fn has(&self, file: &SharedFile, content_bytes: u64) -> bool {
         let size_of = |key: &str| self.present.borrow().get(key).copied();
         let is_plain = self.encoder.encoding().is_plain();
-        let is_there = size_of(&file.key).is_some_and(|bytes| !is_plain || bytes == content_bytes);
+        let expected = if is_plain { content_bytes } else { self.stored_bytes(file) };
+        let is_there = size_of(&file.key) == Some(expected) && (is_plain || expected > 0);
 
         let checksum_bytes = file.checksum_line(&[0; 32]).len() as u64;
         is_there && file.checksum_key().is_none_or(|key| size_of(&key) == Some(checksum_bytes))
+    }
+
+    /// The size that a compressed or encrypted file should have. One that an interrupted backup has
+    /// left is taken as it is.
+    pub(super) fn stored_bytes(&self, file: &SharedFile) -> u64 {
+        let recorded = self.recorded.borrow().get(&file.key).copied();
+        recorded.or_else(|| self.present.borrow().get(&file.key).copied()).unwrap_or(0)
     }
 
     /// Stores a download, unless `judge` rejects what has arrived. The outer error is of the
@@ -65,6 +83,7 @@ impl<'a> Writer<'a> {
         let bytes = staged.path().metadata()?.len();
         self.location.put(&file.key, &staged).await?;
         self.present.borrow_mut().insert(file.key.clone(), bytes);
+        self.recorded.borrow_mut().insert(file.key.clone(), bytes);
 
         if let Some(key) = checksum_key {
             let line = file.checksum_line(&encoded.stored);
@@ -77,6 +96,24 @@ impl<'a> Writer<'a> {
     fn is_listed(&self, key: &str) -> bool {
         self.present.borrow().contains_key(key)
     }
+}
+
+/// The sizes in the newest list of that encoding that can be read.
+async fn recorded_sizes(
+    location: &Location,
+    catalog: &Catalog,
+    encoding: &Encoding,
+) -> anyhow::Result<BTreeMap<String, u64>> {
+    for backup in catalog.backups.iter().rev() {
+        let stored = Stored::new(location, backup, &Identities::default());
+        if !encoding.is_plain()
+            && backup.encoding == *encoding
+            && let Ok(sizes) = stored.stored_sizes().await?
+        {
+            return Ok(sizes);
+        }
+    }
+    Ok(BTreeMap::new())
 }
 
 /// The keys and sizes of all that lies where shared files do.

@@ -12,6 +12,8 @@ use super::Bucket;
 
 /// The stamp's name in the folder. It holds the cluster's id.
 const STAMP: &str = ".stoa-cluster";
+/// A file that is there for a moment, to find out whether the keys may read.
+const PROBE: &str = ".stoa-cluster.probe";
 
 /// Tells the id of the cluster that uses a bucket, which it may not have yet. Cheap to clone.
 #[derive(Clone)]
@@ -89,9 +91,11 @@ impl Bucket {
     /// The store does not answer, or refuses.
     pub async fn stamp(&self) -> io::Result<()> {
         let Some(id) = self.own_id() else { return Ok(()) };
-        let ownership = self.ownership().await?;
-        if matches!(ownership, Ownership::Own | Ownership::Foreign(_)) {
-            return Ok(());
+        match self.ownership().await? {
+            Ownership::Own | Ownership::Foreign(_) => return Ok(()),
+            // A store that ignores the condition below would replace a stamp that nobody has seen.
+            Ownership::Unreadable => self.check_readable().await?,
+            Ownership::Unstamped => {}
         }
 
         match self.write_stamp(id, PutMode::Create).await {
@@ -134,6 +138,16 @@ impl Bucket {
             )),
             Ownership::Own | Ownership::Unstamped | Ownership::Unreadable => Ok(()),
         }
+    }
+
+    /// Tells keys that may not read from those that only may not list, to which a missing stamp
+    /// seems unreadable.
+    async fn check_readable(&self) -> object_store::Result<()> {
+        let key = self.key(PROBE);
+        self.objects.put(&key, "probe\n".into()).await?;
+        let read = self.objects.get(&key).await.map(drop);
+        let _does_no_harm = self.objects.delete(&key).await;
+        read
     }
 
     fn own_id(&self) -> Option<ClusterId> {

@@ -47,6 +47,10 @@ pub(super) async fn mend(volume: Arc<Volume>, id: ObjectId) -> Outcome {
 
 /// Takes one step by the current row; `None`: another may follow.
 async fn step(volume: &Arc<Volume>, id: &ObjectId) -> io::Result<Option<Outcome>> {
+    if volume.reason_to_stand_aside().is_some() {
+        return Ok(Some(Outcome::Later));
+    }
+
     let Record::Stored(object) = volume.record(id).await.map_err(io::Error::other)? else {
         volume.agenda.set_missing(id, false);
         return Ok(Some(Outcome::Done));
@@ -83,7 +87,9 @@ async fn step(volume: &Arc<Volume>, id: &ObjectId) -> io::Result<Option<Outcome>
 /// Replaces this node's missing copy, or else has the row tell the truth.
 async fn refetch(volume: &Arc<Volume>, object: Object) -> io::Result<Option<Outcome>> {
     let Err(error) = volume.take_copy(&object).await else { return Ok(None) };
-    if volume.node.log.level() < Level::STORE {
+    let stands_aside =
+        error.kind() == io::ErrorKind::ResourceBusy || volume.reason_to_stand_aside().is_some();
+    if stands_aside || volume.node.log.level() < Level::STORE {
         return Err(error);
     }
 

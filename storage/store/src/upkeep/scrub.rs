@@ -3,7 +3,10 @@
 use std::{io, path::Path, time::Duration};
 
 use parking_lot::Mutex;
-use proto::{error::NodeError, time::LogTime};
+use proto::{
+    error::{ErrorCode, NodeError},
+    time::LogTime,
+};
 use serde::{Deserialize, Serialize};
 use state_machine::objects::{self, Collection, Object, ObjectId, Record};
 use tokio::{
@@ -105,6 +108,8 @@ pub(super) async fn run(store: Store) {
 
         if let Err(error) = scrub(&store, &path).await {
             tracing::debug!(%error, "the scrub was interrupted");
+            // It goes on at the next look, and nobody should wait for that.
+            progress.state.lock().is_running = false;
             continue;
         }
         {
@@ -133,11 +138,14 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
                 .log
                 .read(move |rows| objects::page(rows, collection, after.as_ref(), PAGE_ROWS));
             let page = look.await?;
+            volume.check_fit_to_scrub(page.objects.first())?;
             volume.look_in_bucket(&page.objects).await;
+            volume.put_back_lost(&page.objects).await;
 
             for object in
                 page.objects.iter().filter(|object| object.nodes().contains(&volume.node.id))
             {
+                volume.check_fit_to_scrub(Some(object))?;
                 if !volume.verify_object(object, store.0.scrub.bytes_per_s).await && !object.is_lost
                 {
                     volume.agenda.set_missing(&object.id, true);
@@ -161,6 +169,26 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
 }
 
 impl Volume {
+    /// A node that stands aside may have wrong rows, by which sound copies would seem damaged.
+    fn check_fit_to_scrub(&self, next: Option<&Object>) -> Result<(), NodeError> {
+        let Some(next) = next else { return Ok(()) };
+        let Some(reason) = self.reason_to_stand_aside() else { return Ok(()) };
+        let message = format!("the scrub has stopped: {reason}");
+        self.record_failure(&next.id, Operation::Verify, &message);
+        Err(NodeError::new(ErrorCode::StorageUnavailable, message))
+    }
+
+    /// Looks for the lost ones of `objects` among the copies that were set aside as damaged.
+    async fn put_back_lost(&self, objects: &[Object]) {
+        for object in objects.iter().filter(|object| object.is_lost) {
+            for part in &object.parts {
+                if self.folder.put_back_if_sound(&object.id.part(part.variant), part).await {
+                    self.agenda.suspect(&object.id);
+                }
+            }
+        }
+    }
+
     /// A read may have missed an object in the bucket just after it was deleted.
     async fn forget_deleted(&self) {
         for id in self.agenda.not_in_bucket() {

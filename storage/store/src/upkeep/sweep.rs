@@ -167,6 +167,14 @@ async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectI
 /// Verifies and mends the objects that were reported. Says whether nothing is left to do.
 async fn check_suspects(volume: &Arc<Volume>) -> bool {
     let suspects = volume.agenda.take_suspects();
+    // Its rows may be wrong. Asking tries the disk, which an idle node must not do.
+    if !suspects.is_empty() && volume.reason_to_stand_aside().is_some() {
+        for id in &suspects {
+            volume.agenda.suspect(id);
+        }
+        return false;
+    }
+
     for id in &suspects {
         if let Ok(Record::Stored(object)) = volume.record(id).await {
             volume.verify_object(&object, u64::MAX).await;
@@ -195,6 +203,9 @@ async fn repair_all(
         }
     }
 
+    if !lost.is_empty() && volume.reason_to_stand_aside().is_some() {
+        return false;
+    }
     match repair::record_losses(volume, &lost).await {
         Ok(()) => left == lost.len(),
         Err(error) => {
