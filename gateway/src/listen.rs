@@ -1,15 +1,19 @@
 //! TCP accept loop, with limits on connection count, header size and header read time.
 
-use std::{convert::Infallible, future::Future, io, sync::Arc, time::Duration};
+use std::{convert::Infallible, future::Future, sync::Arc, time::Duration};
 
 use axum::{
     Router,
-    body::Body,
-    http::{HeaderValue, header::STRICT_TRANSPORT_SECURITY},
-    response::Response,
+    body::{Body, HttpBody as _},
+    http::{
+        HeaderValue,
+        header::{ACCESS_CONTROL_ALLOW_ORIGIN, CONTENT_LENGTH, STRICT_TRANSPORT_SECURITY},
+    },
+    response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use futures_util::TryFutureExt as _;
+use descriptors::RequestClaim;
+use futures_util::{StreamExt as _, TryFutureExt as _, future::Either};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use platform_http::{
@@ -23,7 +27,7 @@ use socket2::SockRef;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::Semaphore,
-    time::{sleep, timeout},
+    time::timeout,
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
@@ -42,8 +46,8 @@ const HEAD_BYTES_MAX: usize = 128 * 1024;
 const BACKLOG: i32 = 4_096;
 /// Open requests are given this long when the listener closes.
 const DRAIN_AFTER_MAX: Duration = Duration::from_secs(10);
-/// The pause after the system ran out of file descriptors or memory.
-const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
+/// These take no claim of descriptors: a supervisor would kill a busy node that refused them.
+const PROBE_PATHS: [&str; 3] = ["/healthz", "/readyz", "/metrics"];
 
 /// The services behind the listener.
 #[derive(Clone)]
@@ -79,19 +83,12 @@ pub(crate) async fn serve(
     let (open, closing) = (TaskTracker::new(), CancellationToken::new());
     let mut shutdown = std::pin::pin!(shutdown);
     loop {
-        let accepted = tokio::select! {
-            accepted = listener.accept() => accepted.map(|(tcp, from)| (Accepted::Tcp(tcp), from)),
+        let (socket, address) = tokio::select! {
+            (tcp, from) = descriptors::accept(&listener, "HTTP") => (Accepted::Tcp(tcp), from),
             Some((stream, from, origin)) = services.handoff.receive() => {
-                Ok((Accepted::Elsewhere(stream, origin), from))
+                (Accepted::Elsewhere(stream, origin), from)
             }
             () = &mut shutdown => break,
-        };
-        let (socket, address) = match accepted {
-            Ok(accepted) => accepted,
-            Err(error) => {
-                on_accept_error(&error).await;
-                continue;
-            }
         };
         let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
             // Closing at once is a clearer signal to load balancers than waiting.
@@ -193,34 +190,53 @@ fn route(
     origin: Option<Origin>,
     router: Router,
 ) -> impl Future<Output = Result<Response, Infallible>> {
+    let is_probe = PROBE_PATHS.contains(&request.uri().path());
+    let claim = if is_probe { None } else { RequestClaim::take() };
+    if !is_probe && claim.is_none() {
+        return Either::Left(std::future::ready(Ok(overloaded())));
+    }
+
     if let Some(origin) = origin {
         request.extensions_mut().insert(origin);
     }
     handoff::mark_scheme(request.headers_mut(), origin);
     let client = peer.client(request.headers());
     request.extensions_mut().insert(client);
-    router.oneshot(request.map(Body::new)).map_ok(move |mut response| {
+    Either::Right(router.oneshot(request.map(Body::new)).map_ok(move |mut response| {
         if let Some(Origin::Listener(Transport::Tls { hsts_s: age @ 1.., .. })) = origin
             && let Ok(policy) = HeaderValue::try_from(format!("max-age={age}"))
         {
             response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, policy);
         }
-        response
+        with_claim_for_download(response, claim)
+    }))
+}
+
+/// A download opens its files while its body is sent, so that keeps the claim. Other bodies are in
+/// memory, or are live streams without a length.
+fn with_claim_for_download(response: Response, claim: Option<RequestClaim>) -> Response {
+    let is_streamed = response.body().size_hint().exact().is_none();
+    if !is_streamed || !response.headers().contains_key(CONTENT_LENGTH) {
+        return response;
+    }
+
+    response.map(|body| {
+        Body::from_stream(body.into_data_stream().inspect(move |_| {
+            let _held = &claim;
+        }))
     })
 }
 
-/// A peer that hung up is no reason to wait; a machine without descriptors is.
-async fn on_accept_error(error: &io::Error) {
-    use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
-    if matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset) {
-        return;
-    }
-    tracing::error!(%error, "connections cannot be accepted");
-    sleep(ACCEPT_AGAIN_AFTER).await;
+/// The refusal of a request before the middleware, which pages of other origins must be able to
+/// read too.
+fn overloaded() -> Response {
+    ([(ACCESS_CONTROL_ALLOW_ORIGIN, "*")], platform_http::Error::Overloaded).into_response()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io;
+
     use axum::routing::get;
     use futures_util::stream;
     use parking_lot::Mutex;

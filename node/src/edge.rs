@@ -21,7 +21,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use crate::{config::Config, media, signals::StopSignals, systemd, telemetry, turn};
+use crate::{config::Config, failure, media, signals::StopSignals, systemd, telemetry, turn};
 
 /// Interval for looking whether the last viewer has left a draining edge.
 const DRAIN_CHECK_EVERY: Duration = Duration::from_millis(250);
@@ -64,7 +64,7 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         .merge(uplink.router())
         .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
     let gateway = EdgeGateway::new(http, playback, health(uplink.clone(), registry));
-    tokio::spawn(gateway.serve(http_listener, routes, hls.files()));
+    let mut server = tokio::spawn(gateway.serve(http_listener, routes, hls.files()));
 
     tracing::info!(http = %config.http(), rtmp = %config.rtmp(), ?addresses, "serving as an edge");
     for warning in config.warnings() {
@@ -72,7 +72,11 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     }
     systemd::listening();
 
-    drain(&uplink, Duration::from_secs(config.drain_s), signals).await;
+    tokio::select! {
+        () = drain(&uplink, Duration::from_secs(config.drain_s), signals) => {}
+        error = failure::of_task("the HTTP server", &mut server) => return Err(error),
+        error = failure::of_media(&threads) => return Err(error),
+    }
     media::stop_shards(&shards, threads).await?;
     tracing::info!("stopped");
     Ok(())

@@ -15,6 +15,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 pub use crate::host::SimulatedCluster;
 use crate::{
     config::{Config, Flags},
+    failure::ExitDeadline,
     host::Host,
     reload,
     signals::StopSignals,
@@ -54,6 +55,7 @@ impl InProcessNode {
             connections: connections.clone(),
             recorder,
             simulation: Some(cluster),
+            exit_deadline: ExitDeadline::Ignored,
         };
         let serving = tokio::spawn(wiring::serve(config, host));
         Ok(Self { connections, stop: stop.drop_guard(), serving })

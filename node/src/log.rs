@@ -15,17 +15,28 @@ use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
 use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
+    cluster::ClusterIdentity,
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     level::Level,
     store::{Batch, View},
     time::LogTime,
 };
+use tokio::task::JoinHandle;
 
 use crate::{config::Config, host::SimulatedCluster};
 
 /// A refused client that may try again waits this long.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
+
+/// A log that runs.
+pub(crate) struct StartedLog {
+    pub(crate) cluster: ClusterHandle,
+    pub(crate) log: LogClient,
+    pub(crate) join: JoinService,
+    /// The task that hands the log's events to their submitters and subscribers.
+    pub(crate) dispatcher: JoinHandle<()>,
+}
 
 /// Starts the log. A new node with peers first waits until it has joined or founded a cluster.
 ///
@@ -37,10 +48,12 @@ pub(crate) async fn start(
     addresses: &[IpAddr],
     index: &Index,
     simulation: Option<SimulatedCluster>,
-) -> anyhow::Result<(ClusterHandle, LogClient, JoinService)> {
+) -> anyhow::Result<StartedLog> {
     let local = local(config, addresses);
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
-    let mut config = cluster_join::prepare(&local).await?;
+    let accepts_lost_log = config.accepts_lost_log;
+    let mut config =
+        cluster_raft::Config { accepts_lost_log, ..cluster_join::prepare(&local).await? };
     if let Some(simulation) = simulation {
         simulation.adapt(&mut config);
     }
@@ -49,14 +62,14 @@ pub(crate) async fn start(
     let dispatcher = Dispatcher::of(&replica);
     let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;
     let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));
-    tokio::spawn(async move {
+    let dispatcher = tokio::spawn(async move {
         while let Some(round) = events.next_batch().await {
             dispatcher.dispatch(round.into_iter().map(log_event));
         }
         dispatcher.close();
     });
     let join = JoinService::start(local, cluster.clone(), log.clone()).await?;
-    Ok((cluster, log, join))
+    Ok(StartedLog { cluster, log, join, dispatcher })
 }
 
 /// This node before it has an id. `addresses` are those of its media.
@@ -175,6 +188,18 @@ impl Log for RaftLog {
 
     fn entries_to_catch_up(&self) -> u64 {
         self.0.entries_to_catch_up()
+    }
+
+    fn cluster(&self) -> Option<ClusterIdentity> {
+        self.0.identity()
+    }
+
+    fn reason_to_stand_aside(&self) -> Option<String> {
+        self.0.reason_to_stand_aside().map(|fault| fault.to_string())
+    }
+
+    fn is_out_of_space(&self) -> bool {
+        self.0.is_out_of_space()
     }
 
     fn expects_panics(&self) -> bool {

@@ -95,6 +95,29 @@ function listsNearest(node, query, regions, headers = {}) {
   });
 }
 
+extended("a standby of its region replaces a voter that stays dead, which comes back as a standby", {}, async ({ room, later }) => {
+  const cluster = await plan(later, 5, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__DEAD_VOTER_AFTER_S: "5" });
+  const [first, second, third] = cluster.all;
+  for (const [index, region] of ["a", "b", "c", "b", "a"].entries()) cluster.all[index].env.STOA_CLUSTER__REGION = region;
+  await first.spawn();
+  await admit(second, first);
+  await admit(third, first);
+  await hasRoles(first, [1, 2, 3]);
+  for (const node of cluster.all.slice(3)) await admit(node, first);
+  await until("two standbys", () => logged(cluster, "the node stands by") === 2);
+
+  await first.end();
+  await hasRoles(second, [2, 3, 5], [1, 4]);
+  await first.spawn();
+  assert.match(await command(second, "status"), /1 +standby /);
+
+  // Either standby would give its region the majority.
+  await third.end();
+  await until("the leader to leave the vote", () => logged(cluster, "a dead voter keeps its vote"));
+  await hasRoles(second, [2, 3, 5], [1, 4]);
+  assert.equal((await rooms(first).createRoom({ name: room })).name, room);
+});
+
 scenario("a node beyond the limit stands by until a voter is removed, and a learner gets neither a vote nor the CA's key", {}, async ({ room, later }) => {
   const cluster = await plan(later, 4, { STOA_CLUSTER__VOTERS: "2" });
   const [first, learner, voter, standby] = cluster.all;

@@ -21,10 +21,11 @@ pub struct Site {
 /// A node's answer to a survey. It crosses the mesh, so new fields need defaults.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct SiteReport {
-    pub(crate) site: Site,
+pub struct SiteReport {
+    /// Where the node is.
+    pub site: Site,
     /// Whether its `/readyz` passes.
-    pub(crate) is_ready: bool,
+    pub is_ready: bool,
     /// Measured by the node that asks.
     #[serde(skip)]
     pub(crate) round_trip: Option<Duration>,

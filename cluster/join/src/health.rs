@@ -1,10 +1,13 @@
 //! HTTP while a node waits for its cluster: alive, not ready, and why.
 
-use std::time::Duration;
+use std::{io, net::SocketAddr, time::Duration};
 
-use axum::{Router, http::header::CONNECTION, routing::get};
+use axum::{Router, http::header::CONNECTION, routing::get, serve::Listener};
 use proto::error::{ErrorCode, NodeError, Retry};
-use tokio::{net::TcpListener, sync::watch};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    sync::watch,
+};
 
 /// Serves until it is dropped. Each response closes its connection, so that a proxy's next request
 /// reaches the started node.
@@ -17,5 +20,21 @@ pub(crate) async fn serve(listener: TcpListener, reason: watch::Receiver<String>
         async move { (close(), platform_http::Error::from(error)) }
     };
     let routes = Router::new().route("/healthz", get(move || async move { (close(), "ok") }));
-    let _never = axum::serve(listener, routes.fallback(unready)).await;
+    let _never = axum::serve(BudgetedListener(listener), routes.fallback(unready)).await;
+}
+
+/// Leaves the node the descriptors that it needs to join.
+struct BudgetedListener(TcpListener);
+
+impl Listener for BudgetedListener {
+    type Io = TcpStream;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (TcpStream, SocketAddr) {
+        descriptors::accept(&self.0, "HTTP").await
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
 }

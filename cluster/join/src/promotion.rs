@@ -22,6 +22,7 @@ use tokio::{
 
 use crate::{
     address::is_same,
+    dead_voters::DeadVoterWatch,
     voters::{self, Voters, VotersTurn},
 };
 
@@ -58,12 +59,19 @@ struct Join {
 }
 
 /// Works on each admission in a task of its own, so that a dead node holds up no other.
-pub(crate) async fn run(voters: Arc<Voters>, replace_after: Duration) {
+pub(crate) async fn run(
+    voters: Arc<Voters>,
+    replace_after: Duration,
+    mut dead_voters: Option<DeadVoterWatch>,
+) {
     let Voters { cluster, log, .. } = &*voters;
     let mut tasks = BTreeMap::<NodeId, JoinHandle<()>>::new();
     loop {
         sleep(LOOK_EVERY).await;
         tasks.retain(|_, task| !task.is_finished());
+        if let Some(dead_voters) = &mut dead_voters {
+            dead_voters.look(&voters).await;
+        }
         if !log.is_leader() {
             continue;
         }

@@ -23,6 +23,10 @@ use crate::{
 
 /// The default of `cluster.replace_after_s`: enough for a restart on another machine.
 const REPLACE_AFTER_S: u32 = 45;
+/// The default of `cluster.dead_voter_after_s`: enough for a machine to reboot.
+const DEAD_VOTER_AFTER_S: u32 = 600;
+/// Below this, the pause of an election or a restart would move votes.
+const DEAD_VOTER_AFTER_S_MIN: u32 = 5;
 /// The default of `cluster.voters`: two may fail, and a write waits for three disks.
 const VOTERS: u16 = 5;
 /// As long as the value of a Kubernetes label.
@@ -73,6 +77,9 @@ pub struct Settings {
     /// The seconds for which a member may come back elsewhere after an empty node has taken its
     /// address. Unset means 45.
     replace_after_s: Option<u32>,
+    /// The seconds for which a voter must be dead before a standby takes its vote, at least 5. The
+    /// leader's value counts. Unset means 600, and 0 means never.
+    dead_voter_after_s: Option<u32>,
     /// The `host:port` addresses of other nodes: of any members when joining with a token, and of
     /// all nodes with the shared secret. A node that has joined searches there for members that
     /// have moved. The flag is `--join`.
@@ -150,6 +157,10 @@ impl Settings {
 
         self.site()?;
         ensure!(self.voters != Some(0), "cluster.voters must be at least 1");
+        ensure!(
+            !matches!(self.dead_voter_after_s, Some(1..DEAD_VOTER_AFTER_S_MIN)),
+            "cluster.dead_voter_after_s must be at least {DEAD_VOTER_AFTER_S_MIN}, or 0 for never"
+        );
         let round_trip_ms_max = Timing::ROUND_TRIP_MAX.as_millis();
         ensure!(
             u128::from(self.round_trip_ms) <= round_trip_ms_max,
@@ -219,6 +230,12 @@ impl Settings {
 
     pub(crate) fn replace_after(&self) -> Duration {
         Duration::from_secs(self.replace_after_s.unwrap_or(REPLACE_AFTER_S).into())
+    }
+
+    /// `None` if dead voters keep their vote.
+    pub(crate) fn dead_voter_after(&self) -> Option<Duration> {
+        let seconds = self.dead_voter_after_s.unwrap_or(DEAD_VOTER_AFTER_S);
+        (seconds > 0).then(|| Duration::from_secs(seconds.into()))
     }
 
     /// The peers, canonical and sorted.
@@ -353,6 +370,7 @@ mod tests {
             (json!({"latitude": 50}), "cluster.longitude is missing"),
             (json!({"latitude": 139.7, "longitude": 35.7}), "cluster.latitude must be"),
             (json!({"voters": 0}), "cluster.voters must be at least 1"),
+            (json!({"dead_voter_after_s": 4}), "cluster.dead_voter_after_s must be at least 5"),
             (json!({"round_trip_ms": 301}), "cluster.round_trip_ms must be at most 300"),
         ] {
             let settings: Settings = serde_json::from_value(keys).unwrap();

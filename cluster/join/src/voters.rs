@@ -96,8 +96,33 @@ impl Voters {
         Ok(())
     }
 
+    /// Makes a dead voter a standby, and gives its vote to another standby.
+    pub(crate) async fn replace(&self, dead: NodeId, standby: NodeId) -> anyhow::Result<()> {
+        let _turn = self.turn().await;
+        // A majority confirms that this node leads, and a new leader's rows may be stale.
+        self.log.linearizable().await?;
+        let stands_by = self.log.read(joins::standbys).await?.contains(&standby);
+        let nodes = self.cluster.status().nodes;
+        let has_role = |node, role| nodes.get(&node).is_some_and(|(_, listed)| *listed == role);
+        ensure!(self.log.is_leader(), "another node leads");
+        ensure!(
+            stands_by && has_role(standby, Role::Learner) && has_role(dead, Role::Voter),
+            "the members have changed"
+        );
+
+        // First, since a learner that is no standby would never vote again. If nothing follows,
+        // `refill` forgets it.
+        self.log.submit::<Joins>(&Command::StandBy(dead)).await?;
+        self.cluster.demote(dead).await?;
+        self.promote(standby).await
+    }
+
+    pub(crate) async fn has_standbys(&self) -> anyhow::Result<bool> {
+        Ok(!self.log.read(joins::standbys).await?.is_empty())
+    }
+
     /// The standbys that are fit to vote, each with its longest round trip to a voter.
-    async fn candidates(&self) -> anyhow::Result<BTreeMap<NodeId, Duration>> {
+    pub(crate) async fn candidates(&self) -> anyhow::Result<BTreeMap<NodeId, Duration>> {
         let cluster = &self.cluster;
         let status = cluster.status();
         sleep(REPLICATED_WITHIN).await;

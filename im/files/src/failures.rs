@@ -129,10 +129,11 @@ impl Outcome {
 }
 
 /// The errors that mean a limit, and their labels.
-const LIMITS: [(ErrorCode, &str); 4] = [
+const LIMITS: [(ErrorCode, &str); 5] = [
     (ErrorCode::FileTooLarge, "size"),
     (ErrorCode::FileQuotaExceeded, "quota"),
     (ErrorCode::StorageFull, "space"),
+    (ErrorCode::DiskFull, "space"),
     (ErrorCode::NodeOverloaded, "busy"),
 ];
 

@@ -100,7 +100,7 @@ impl From<io::Error> for Fault {
 impl From<NodeError> for Fault {
     fn from(error: NodeError) -> Self {
         let kind = match error.code {
-            ErrorCode::StorageFull => FaultKind::DiskFull,
+            ErrorCode::StorageFull | ErrorCode::DiskFull => FaultKind::DiskFull,
             ErrorCode::FileTooLarge | ErrorCode::RequestTooLarge | ErrorCode::TooMany => {
                 FaultKind::TooLarge
             }

@@ -165,7 +165,7 @@ const fn status_of_services(code: ErrorCode) -> StatusCode {
         ErrorCode::CallbackUnavailable | ErrorCode::StorageUnavailable => {
             StatusCode::SERVICE_UNAVAILABLE
         }
-        ErrorCode::StorageFull => StatusCode::INSUFFICIENT_STORAGE,
+        ErrorCode::StorageFull | ErrorCode::DiskFull => StatusCode::INSUFFICIENT_STORAGE,
         _ => status_of_library(code),
     }
 }

@@ -1,6 +1,6 @@
 //! Submitting commands and reading the state.
 
-use std::{fmt, ops::Deref, sync::Arc};
+use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use platform_traces::Span;
@@ -11,7 +11,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::{Domain, State};
+use state_machine::{Domain, Growth as _, State};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use crate::{
@@ -23,6 +23,8 @@ use crate::{
 
 /// Concurrent reads of rows; more are refused, because each may hold a thread.
 const READS_MAX: usize = 1_024;
+/// Freeing space takes an operator minutes, and every client with a message to send tries again.
+const DISK_FULL_RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// Why a command has no output.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -171,7 +173,9 @@ impl LogClient {
         }
     }
 
-    /// Checks the level here, because a leader of an older program would not.
+    /// Admits and encodes a command. All pass here but those that are due, which add no data.
+    ///
+    /// The level is checked here, because a leader of an older program would not.
     pub(crate) fn encode<D: Domain>(&self, command: &D::Command) -> Result<Vec<u8>, NodeError> {
         let needed = D::level(command);
         if needed > Level::BASE && needed > self.level() {
@@ -179,6 +183,12 @@ impl LogClient {
             let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
             return Err(NodeError::new(ErrorCode::FeatureNotYet, message));
         }
+        if self.is_out_of_space() && command.adds_data() {
+            metrics::counter!("stoa_log_disk_full_refusals_total").increment(1);
+            let retry = Retry::After(DISK_FULL_RETRY_AFTER);
+            return Err(NodeError { retry, ..ErrorCode::DiskFull.into() });
+        }
+
         state_machine::encode::<D>(command).map_err(|error| {
             tracing::error!(%error, "a command does not read back and was not proposed");
             ErrorCode::Internal.into()

@@ -29,6 +29,7 @@ pub struct MemoryLog {
     dispatcher: Arc<Dispatcher>,
     level: AtomicU16,
     has_leader: AtomicBool,
+    is_out_of_space: AtomicBool,
 }
 
 impl MemoryLog {
@@ -46,6 +47,7 @@ impl MemoryLog {
             dispatcher: Arc::clone(&dispatcher),
             level: AtomicU16::new(Level::MAX.0),
             has_leader: AtomicBool::new(true),
+            is_out_of_space: AtomicBool::new(false),
         });
         (Arc::clone(&log), LogClient::new(log, dispatcher))
     }
@@ -58,6 +60,11 @@ impl MemoryLog {
     /// Without a leader it refuses commands, as a node does that is cut off.
     pub fn set_has_leader(&self, has_leader: bool) {
         self.has_leader.store(has_leader, Ordering::Relaxed);
+    }
+
+    /// Says that the disks are full, or have room again.
+    pub fn set_out_of_space(&self, is_out_of_space: bool) {
+        self.is_out_of_space.store(is_out_of_space, Ordering::Relaxed);
     }
 
     fn check_leader(&self) -> Result<(), NodeError> {
@@ -110,6 +117,10 @@ impl Log for MemoryLog {
 
     fn has_leader(&self) -> bool {
         self.has_leader.load(Ordering::Relaxed)
+    }
+
+    fn is_out_of_space(&self) -> bool {
+        self.is_out_of_space.load(Ordering::Relaxed)
     }
 
     fn reachable(&self) -> BTreeSet<NodeId> {

@@ -4,15 +4,23 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::FutureExt as _;
 use proto::{
-    error::{ErrorCode, NodeError},
+    error::{ErrorCode, NodeError, Retry},
     id::NodeId,
+    im,
     level::Level,
     room::{Command, Reject, RoomSettings, command::Action},
     time::LogTime,
 };
-use state_machine::rooms::{RoomTransactions, Rooms};
+use state_machine::{
+    chat::Chat,
+    chat_invitations::calls,
+    rooms::{RoomTransactions, Rooms},
+};
 
-use crate::{LogClient, MemoryLog, SubmitError, Subscription, Update, subscription::BACKLOG_MAX};
+use crate::{
+    CommandSender, LogClient, MemoryLog, Screening, SubmitError, Submitted, Subscription, Update,
+    subscription::BACKLOG_MAX,
+};
 
 /// A log whose clock is the runtime's.
 pub(crate) fn start() -> (Arc<MemoryLog>, LogClient) {
@@ -91,4 +99,106 @@ async fn the_leader_submits_what_is_due() {
     let mut rooms = log.subscribe::<Rooms>();
     tokio::time::timeout(Duration::from_hours(1), rooms.next()).await.unwrap();
     assert_eq!(rooms.state().rooms.count(), 0);
+}
+
+fn as_ada(action: im::Action) -> im::Command {
+    im::Command { actor: im::Actor::Backend { user: Some("ada".try_into().unwrap()) }, action }
+}
+
+fn conversation() -> im::ConversationId {
+    let [ada, bob] = ["ada", "bob"].map(|user| im::UserId::try_from(user).unwrap());
+    im::ConversationId::between(&ada, &bob).unwrap()
+}
+
+fn message(key: u8, content: im::Content) -> Box<im::command::Send> {
+    let key = im::ClientKey([key; 16]);
+    let options = im::MessageOptions::default();
+    Box::new(im::command::Send { conversation: conversation(), key, content, options })
+}
+
+fn hello() -> im::Content {
+    im::Content::Text { text: "hello".into() }
+}
+
+/// A log with two accounts and one message.
+async fn start_chat() -> (Arc<MemoryLog>, LogClient) {
+    let (memory, log) = start();
+    for user in ["ada", "bob"] {
+        let action = im::command::AccountAction::Create {
+            key: im::ClientKey::default(),
+            credential: im::Credential::External,
+            profile: Box::default(),
+            rules: im::account::ContactRules::default(),
+        };
+        let action = im::Action::Account { user: user.try_into().unwrap(), action };
+        let command = im::Command { actor: im::Actor::Backend { user: None }, action };
+        log.submit::<Chat>(&command).await.unwrap();
+    }
+    log.submit::<Chat>(&as_ada(im::Action::Send(message(1, hello())))).await.unwrap();
+    (memory, log)
+}
+
+#[tokio::test]
+async fn a_full_disk_refuses_a_message_on_every_way_into_the_log() {
+    let (memory, log) = start_chat().await;
+    let mut chat = Subscription::<Chat, ()>::new(&log);
+    let send = as_ada(im::Action::Send(message(2, hello())));
+    let is_refusal = |submitted: Submitted<Chat>| {
+        matches!(
+            submitted,
+            Err(SubmitError::Refused(NodeError {
+                code: ErrorCode::DiskFull,
+                retry: Retry::After(_),
+                ..
+            }))
+        )
+    };
+
+    memory.set_out_of_space(true);
+    assert!(is_refusal(log.submit::<Chat>(&send).await));
+    assert!(is_refusal(log.submit_screened::<Chat>(&send).await));
+    chat.submitter().submit::<Chat>(&send, ());
+    chat.submitter().submit_from::<Chat>(CommandSender::new("ada", Screening::Large), &send, ());
+    for _ in 0..2 {
+        let Update::Done((), submitted) = chat.next().await else { panic!("it was applied") };
+        assert!(is_refusal(submitted));
+    }
+
+    memory.set_out_of_space(false);
+    log.submit::<Chat>(&send).await.unwrap();
+}
+
+#[tokio::test]
+async fn reading_deleting_and_calls_go_on_while_the_disk_is_full() {
+    let (memory, log) = start_chat().await;
+    memory.set_out_of_space(true);
+
+    let seq = im::Sequence(1);
+    let read = im::command::ConversationAction::Read { seq };
+    let recall = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
+    for action in [
+        im::Action::Conversation { conversation: conversation(), action: read },
+        im::Action::Message { conversation: conversation(), seq, action: recall },
+        im::Action::Send(message(2, calls::message_content(true, None))),
+    ] {
+        log.submit::<Chat>(&as_ada(action)).await.unwrap();
+    }
+    log.submit::<Rooms>(&create("hall")).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_message_that_was_scheduled_before_the_disk_filled_is_sent() {
+    let (memory, log) = start_chat().await;
+    let at = log.log_time() + Duration::from_mins(5);
+    let schedule = |key| as_ada(im::Action::Schedule { send: message(key, hello()), at });
+    log.submit::<Chat>(&schedule(2)).await.unwrap();
+
+    memory.set_out_of_space(true);
+    assert!(matches!(log.submit::<Chat>(&schedule(3)).await, Err(SubmitError::Refused(_))));
+    pass(Duration::from_mins(6)).await;
+
+    // Only a message that exists can be recalled.
+    let action = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
+    let recall = im::Action::Message { conversation: conversation(), seq: im::Sequence(2), action };
+    log.submit::<Chat>(&as_ada(recall)).await.unwrap();
 }

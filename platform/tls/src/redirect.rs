@@ -13,7 +13,7 @@ use platform_log::LogClient;
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinSet,
-    time::{sleep, timeout},
+    time::timeout,
 };
 
 use crate::{challenges, config::https_origin, resolver::refused};
@@ -23,18 +23,16 @@ const CONNECTIONS_MAX: usize = 4_096;
 const HEAD_BYTES_MAX: usize = 32 * 1024;
 /// The life of a connection, which carries one request.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(10);
-/// The pause after the system ran out of file descriptors or memory.
-const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
 pub(crate) async fn serve(listener: TcpListener, https_port: u16, log: LogClient) {
     let mut tasks = JoinSet::new();
     loop {
-        let accepted = listener.accept().await;
+        let (socket, _) = descriptors::accept(&listener, "HTTP").await;
         while tasks.try_join_next().is_some() {}
-        match accepted {
-            Ok(_) if tasks.len() >= CONNECTIONS_MAX => refused("capacity").increment(1),
-            Ok((socket, _)) => drop(tasks.spawn(serve_connection(socket, https_port, log.clone()))),
-            Err(_) => sleep(ACCEPT_AGAIN_AFTER).await,
+        if tasks.len() < CONNECTIONS_MAX {
+            tasks.spawn(serve_connection(socket, https_port, log.clone()));
+        } else {
+            refused("capacity").increment(1);
         }
     }
 }

@@ -4,12 +4,13 @@ use std::{net::SocketAddr, sync::Arc, thread::JoinHandle};
 
 use mio::{Poll, Waker};
 use proto::id::ShardId;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use crate::{
     api::{Command, Event, ShardConfig},
     clock::Clock,
     driver::{self, ShardInit},
+    end_signal::EndSignal,
     error::Error,
     link,
     memory_socket::MemorySocket,
@@ -44,12 +45,25 @@ pub struct Shards {
 /// The threads of the shards. A process waits for them before it ends: a thread that still seals
 /// packets while the libraries under it are torn down aborts the process.
 #[derive(Debug)]
-pub struct Threads(Vec<JoinHandle<()>>);
+pub struct Threads {
+    handles: Vec<JoinHandle<()>>,
+    has_any_ended: watch::Sender<bool>,
+}
 
 impl Threads {
+    /// Waits until one of the threads has ended. Before [`Command::Stop`], that is a failure.
+    pub async fn any_ended(&self) {
+        // The sender is in `self`, so this cannot fail.
+        let _ = self.has_any_ended.subscribe().wait_for(|has_ended| *has_ended).await;
+    }
+
+    fn end_signal(&self) -> EndSignal {
+        EndSignal(self.has_any_ended.clone())
+    }
+
     /// Waits until every thread has ended; they end after [`Command::Stop`].
     pub fn join(self) {
-        for thread in self.0 {
+        for thread in self.handles {
             // A panic of the thread was logged by the panic hook; nothing is left to do for it
             // here.
             let _ = thread.join();
@@ -145,7 +159,7 @@ fn start_each(
         events,
         tcp,
         tcp_handoff: TcpHandoff::default(),
-        threads: Threads(Vec::new()),
+        threads: Threads { handles: Vec::new(), has_any_ended: watch::Sender::new(false) },
     };
     let mut inboxes = Vec::new();
     for (opened, links) in opened.into_iter().zip(link::mesh(&wakers)) {
@@ -177,15 +191,20 @@ fn start_each(
             crypto: shared.clone(),
             alive: Arc::clone(&alive),
         };
+        let end_signal = shards.threads.end_signal();
         let thread = std::thread::Builder::new()
             .name(format!("shard-{}", shard.0))
-            .spawn(move || driver::run(seed))
+            .spawn(move || {
+                let _end_signal = end_signal;
+                driver::run(seed);
+            })
             .map_err(Error::Start)?;
-        shards.threads.0.push(thread);
+        shards.threads.handles.push(thread);
     }
     if let Some(listener) = listener {
         shards.tcp_handoff = TcpHandoff(inboxes.clone());
-        shards.threads.0.push(listener.start(inboxes, clock, &alive)?);
+        let thread = listener.start(inboxes, clock, &alive, shards.threads.end_signal())?;
+        shards.threads.handles.push(thread);
     }
     Ok(shards)
 }

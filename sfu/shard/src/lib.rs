@@ -50,6 +50,7 @@ mod config;
 pub mod data_track;
 mod demux;
 mod driver;
+mod end_signal;
 mod error;
 mod events;
 mod flow;

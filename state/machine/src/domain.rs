@@ -5,7 +5,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use proto::{error::NodeError, id::NodeId, level::Level, room, store::View, time::LogTime};
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{State, Transaction, chat::ChatChange};
+use crate::{Growth, State, Transaction, chat::ChatChange};
 
 /// Most commands are shorter; a vector that grows is copied each time.
 const COMMAND_BYTES_USUAL: usize = 512;
@@ -17,7 +17,7 @@ pub trait Domain: 'static {
 
     /// A change. Ids and randomness travel in it. Its encoding is stored: a new variant comes last,
     /// and needs a new level.
-    type Command: Serialize + DeserializeOwned + Send + Sync;
+    type Command: Growth + Serialize + DeserializeOwned + Send + Sync;
     /// The answer to the submitter.
     type Output: Send;
     /// Why a command changed nothing.

@@ -6,6 +6,7 @@ use super::{File, edges::Graph};
 pub(crate) const ORDER: &[&str] = &[
     "workspace-hack",
     "proto",
+    "descriptors",
     "sfu",
     "mesh",
     "state",

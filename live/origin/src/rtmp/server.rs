@@ -1,6 +1,6 @@
 //! The listeners of RTMP and RTMPS, and the limits that their connections share.
 
-use std::{net::IpAddr, sync::Arc, time::Duration};
+use std::{net::IpAddr, sync::Arc};
 
 use futures_util::future::BoxFuture;
 use rustls::ServerConfig;
@@ -9,7 +9,6 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::Semaphore,
     task::JoinSet,
-    time::sleep,
 };
 use tokio_rustls::TlsAcceptor;
 
@@ -22,9 +21,6 @@ const HANDSHAKES_MAX: usize = 5_000;
 /// Connections that may wait to be accepted. Players come by thousands when another server fails,
 /// and tokio asks for only 128.
 const BACKLOG: i32 = 4_096;
-/// Before the next try when no connection can be taken: most often there are no more file
-/// descriptors.
-const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Serves publishers and players. Its clones share the limits on connections.
 ///
@@ -79,18 +75,10 @@ impl RtmpServer {
 
         let mut connections = JoinSet::new();
         loop {
-            let accepted = tokio::select! {
-                accepted = listener.accept() => accepted,
+            let (socket, address) = tokio::select! {
+                accepted = descriptors::accept(&listener, "RTMP") => accepted,
                 // Releases those that have ended.
                 Some(_) = connections.join_next() => continue,
-            };
-            let (socket, address) = match accepted {
-                Ok(accepted) => accepted,
-                Err(error) => {
-                    tracing::warn!(%error, "RTMP accept failed");
-                    sleep(ACCEPT_AGAIN_AFTER).await;
-                    continue;
-                }
             };
 
             let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {

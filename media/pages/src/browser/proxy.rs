@@ -12,7 +12,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::mpsc,
     task::JoinSet,
-    time::{sleep, timeout},
+    time::timeout,
 };
 
 use super::Event;
@@ -30,10 +30,7 @@ const NOT_ALLOWED: u8 = 2;
 pub(super) async fn serve(listener: TcpListener, guard: Arc<Guard>, events: mpsc::Sender<Event>) {
     let mut connections = JoinSet::new();
     loop {
-        let Ok((client, _)) = listener.accept().await else {
-            sleep(Duration::from_millis(100)).await;
-            continue;
-        };
+        let (client, _) = descriptors::accept(&listener, "SOCKS").await;
         while connections.try_join_next().is_some() {}
         if connections.len() < CONNECTIONS_MAX {
             connections.spawn(relay(client, Arc::clone(&guard), events.clone()));

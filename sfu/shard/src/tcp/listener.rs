@@ -1,7 +1,7 @@
 //! The thread that accepts ICE-TCP connections for all shards.
 
 use std::{
-    io::{ErrorKind, Read as _},
+    io::{self, ErrorKind, Read as _},
     net::SocketAddr,
     sync::{Arc, OnceLock},
     thread::JoinHandle,
@@ -15,7 +15,7 @@ use mio::{
 use slab::Slab;
 
 use super::{AcceptedConnection, ShardInbox, shard_of};
-use crate::{clock::Clock, error::Error, framing};
+use crate::{clock::Clock, end_signal::EndSignal, error::Error, framing};
 
 /// Maximum connections that have not identified their shard yet; more are closed at once.
 const HALF_OPEN_MAX: usize = 512;
@@ -26,6 +26,8 @@ const FIRST_FRAME_WAIT: Duration = Duration::from_secs(5);
 
 /// How often the thread expires half-open connections, while there are any.
 const SWEEP_EVERY: Duration = Duration::from_millis(500);
+
+const PROTOCOL: &str = "ICE-TCP";
 
 const LISTENER: Token = Token(usize::MAX);
 const SHARDS_ENDED: Token = Token(usize::MAX - 1);
@@ -82,6 +84,7 @@ impl Listener {
         inboxes: Vec<ShardInbox>,
         clock: Clock,
         alive: &Arc<ShardsAlive>,
+        end_signal: EndSignal,
     ) -> Result<JoinHandle<()>, Error> {
         let mut poll = Poll::new().map_err(Error::Start)?;
         poll.registry()
@@ -94,19 +97,27 @@ impl Listener {
         let run = move || {
             // Closing a waker takes back a wake-up that the poller has not yet reported.
             let _waker = waker;
+            let _end_signal = end_signal;
             let mut half_open = Slab::new();
             let mut ready = Events::with_capacity(256);
+            // After a failure, connections may wait that the poller does not report again.
+            let mut has_backlog = false;
             while alive.strong_count() > 0 {
-                let timeout = (!half_open.is_empty()).then_some(SWEEP_EVERY);
+                let timeout = (has_backlog || !half_open.is_empty()).then_some(SWEEP_EVERY);
                 // An interrupted wait is a short one.
                 let _ = poll.poll(&mut ready, timeout);
                 let now = clock.now().std;
                 for event in &ready {
                     if event.token() == LISTENER {
-                        self.accept(&poll, &mut half_open, now);
+                        has_backlog = true;
                     } else if event.token() != SHARDS_ENDED {
                         advance(&poll, &mut half_open, event.token().0, &inboxes);
                     }
+                }
+                if has_backlog {
+                    let accepted = self.accept(&poll, &mut half_open, now);
+                    let report = |error: &_| descriptors::report_accept_error(error, PROTOCOL);
+                    has_backlog = accepted.inspect_err(report).is_err();
                 }
                 half_open.retain(|_, connection: &mut HalfOpen| connection.deadline > now);
             }
@@ -114,9 +125,16 @@ impl Listener {
         std::thread::Builder::new().name("ice-tcp".to_owned()).spawn(run).map_err(Error::Start)
     }
 
-    fn accept(&self, poll: &Poll, half_open: &mut Slab<HalfOpen>, now: Instant) {
-        while let Ok((mut stream, _)) = self.socket.accept() {
-            if half_open.len() >= HALF_OPEN_MAX {
+    /// Takes all connections that wait.
+    fn accept(&self, poll: &Poll, half_open: &mut Slab<HalfOpen>, now: Instant) -> io::Result<()> {
+        loop {
+            let mut stream = match self.socket.accept() {
+                Ok((stream, _)) => stream,
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
+                Err(error) if descriptors::concerns_one_connection(&error) => continue,
+                Err(error) => return Err(error),
+            };
+            if half_open.len() >= HALF_OPEN_MAX || !descriptors::admits(&stream, PROTOCOL) {
                 continue;
             }
             let entry = half_open.vacant_entry();

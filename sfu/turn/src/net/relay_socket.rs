@@ -36,6 +36,10 @@ impl RelaySocket {
         let ip = if host.bind.is_unspecified() { unspecified(announced) } else { host.bind };
         let socket = bind(ip, config.relay_port_min, config.relay_port_max);
         let (socket, port) = socket.map_err(|_| Refusal::Capacity)?;
+        if !descriptors::admits(&socket, "TURN allocation") {
+            return Err(Refusal::Capacity);
+        }
+
         let allocations = metrics::gauge!("stoa_turn_allocations", "transport" => transport);
         allocations.increment(1);
         let [bytes_in, bytes_out] = ["in", "out"]

@@ -12,7 +12,7 @@ use tokio::{
     io::AsyncReadExt as _,
     net::{TcpListener, TcpStream},
     task::JoinSet,
-    time::{sleep, timeout},
+    time::timeout,
 };
 use tokio_rustls::TlsAcceptor;
 
@@ -36,8 +36,6 @@ const HANDSHAKES_MAX: usize = 4_096;
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(10);
 /// The kernel closes a connection whose bytes stay unacknowledged for this long.
 const ACKNOWLEDGED_WITHIN: Duration = Duration::from_secs(30);
-/// The pause after the system ran out of file descriptors or memory.
-const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
 /// By preference. rustls refuses a client that offers only others (RFC 7443, RFC 8833).
 const ALPN: [&str; 7] =
     ["h2", "http/1.1", "http/1.0", "stun.turn", "stun.nat-discovery", "webrtc", "c-webrtc"];
@@ -96,18 +94,12 @@ pub(super) async fn serve(listener: TcpListener, port: Arc<Port>, shared: Arc<Sh
     let connections_max = shared.config.allocations_max as usize + HANDSHAKES_MAX;
     let mut tasks = JoinSet::new();
     loop {
-        let accepted = listener.accept().await;
+        let (socket, address) = descriptors::accept(&listener, "TURN or HTTPS").await;
         while tasks.try_join_next().is_some() {}
-        match accepted {
-            Ok(_) if tasks.len() >= connections_max => count(Refusal::Capacity),
-            Ok((socket, address)) => {
-                tasks.spawn(dispatch(socket, address, Arc::clone(&port), Arc::clone(&shared)));
-            }
-            Err(error) if error.kind() == ErrorKind::ConnectionAborted => {}
-            Err(error) => {
-                tracing::warn!(%error, address = %port.address, "connections cannot be accepted");
-                sleep(ACCEPT_AGAIN_AFTER).await;
-            }
+        if tasks.len() < connections_max {
+            tasks.spawn(dispatch(socket, address, Arc::clone(&port), Arc::clone(&shared)));
+        } else {
+            count(Refusal::Capacity);
         }
     }
 }

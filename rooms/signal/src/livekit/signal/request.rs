@@ -264,6 +264,7 @@ pub(super) const fn reason_of(code: ErrorCode) -> Reason {
         | ErrorCode::MetadataTooLarge
         | ErrorCode::TooManyTracks
         | ErrorCode::RequestTooLarge
+        | ErrorCode::DiskFull
         | ErrorCode::RateLimited => Reason::LimitExceeded,
         ErrorCode::UnsupportedRequest => Reason::UnsupportedType,
         ErrorCode::MalformedRequest => Reason::InvalidRequest,

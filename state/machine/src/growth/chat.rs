@@ -1,0 +1,139 @@
+//! Which commands of chat add data.
+
+use proto::im::{
+    Action, Command, Content,
+    command::{
+        AccountAction, ConversationAction, FriendGroupAction, GroupAction, MessageAction,
+        RelationAction,
+    },
+};
+
+use super::Growth;
+use crate::chat_invitations::calls;
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match &self.action {
+            Action::Send(send) => !begins_call(&send.content),
+            Action::Schedule { .. }
+            | Action::ImportAccounts { .. }
+            | Action::ImportFriends { .. }
+            | Action::ImportGroups { .. }
+            | Action::ImportMessages { .. } => true,
+            Action::Account { action, .. } => action.adds_data(),
+            Action::Relation { action, .. } => action.adds_data(),
+            Action::FriendGroup(action) => action.adds_data(),
+            Action::Group { action, .. } => action.adds_data(),
+            Action::Message { action, .. } => action.adds_data(),
+            Action::Conversation { action, .. } => action.adds_data(),
+            // `Expire` also sends the scheduled messages, whose content is stored already.
+            Action::Expire { .. }
+            | Action::Configure(_)
+            | Action::Live { .. }
+            | Action::DeliveredMany(_)
+            | Action::CancelScheduled(_) => false,
+        }
+    }
+}
+
+/// A call in a conversation cannot begin without its message.
+fn begins_call(content: &Content) -> bool {
+    [false, true].into_iter().any(|is_video| *content == calls::message_content(is_video, None))
+}
+
+impl Growth for AccountAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create { .. } | Self::UpdateProfile(_) => true,
+            Self::SetState { .. }
+            | Self::Delete
+            | Self::SetCredential { .. }
+            | Self::SetRules { .. }
+            | Self::Login(_)
+            | Self::Refresh { .. }
+            | Self::Logout { .. }
+            | Self::RevokeAll => false,
+        }
+    }
+}
+
+impl Growth for RelationAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Request { .. }
+            | Self::Befriend { .. }
+            | Self::SetFriend { .. }
+            | Self::Follow => true,
+            Self::Cancel
+            | Self::Accept { .. }
+            | Self::Refuse
+            | Self::Unfriend
+            | Self::Block
+            | Self::Unblock
+            | Self::Unfollow => false,
+        }
+    }
+}
+
+impl Growth for FriendGroupAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create { .. } => true,
+            Self::Rename { .. } | Self::Remove { .. } => false,
+        }
+    }
+}
+
+impl Growth for GroupAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create(_)
+            | Self::Update(_)
+            | Self::UpdateMember { .. }
+            | Self::Count { .. }
+            | Self::Import { .. } => true,
+            Self::SetAttribute { value, .. } => value.is_some(),
+            Self::SetRules(_)
+            | Self::Dismiss
+            | Self::Join { .. }
+            | Self::CancelJoin
+            | Self::AnswerJoin { .. }
+            | Self::Invite { .. }
+            | Self::Leave
+            | Self::Remove { .. }
+            | Self::Ban { .. }
+            | Self::Unban { .. }
+            | Self::SetRole { .. }
+            | Self::Transfer { .. }
+            | Self::Mute { .. }
+            | Self::MuteAll { .. }
+            | Self::RemoveCounter { .. } => false,
+        }
+    }
+}
+
+impl Growth for MessageAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Edit { .. } => true,
+            Self::React { on, .. } | Self::Pin { on } => *on,
+            Self::Withdraw { .. } => false,
+        }
+    }
+}
+
+impl Growth for ConversationAction {
+    fn adds_data(&self) -> bool {
+        match self {
+            // Settings replace those before, and clients keep them in one queue with read marks.
+            Self::Update(_)
+            | Self::Read { .. }
+            | Self::Delivered { .. }
+            | Self::Clear
+            | Self::Hide { .. }
+            | Self::HideMessages { .. }
+            | Self::ReadThread { .. }
+            | Self::FollowThread { .. } => false,
+        }
+    }
+}
