@@ -93,6 +93,7 @@ scenario("on a full disk new messages are refused, while deleting, reading and s
   const node = await StoaNode.start({ data: volume.path });
   later({ close: () => node.end() });
   await enroll(node, ["ada", "bob"]);
+  assert.equal((await send(node)).status, 200);
 
   await volume.leaveFree(4 << 20);
   const refusal = await until("a refusal", async () => {
