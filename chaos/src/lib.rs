@@ -10,8 +10,9 @@
 //!
 //! Codemap: `rng` randomness; `fault` violations; `pure` replicas of a pure state machine; `sim` a
 //! whole cluster; `link` a network path with loss, delay and a rate limit; `media` calls over such
-//! paths; `shape` such a path in real time.
+//! paths; `shape` such a path in real time; `disks` damaged files of real processes.
 
+pub mod disks;
 pub mod fault;
 pub mod link;
 pub mod media;

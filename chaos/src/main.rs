@@ -1,5 +1,6 @@
 //! `stoa-chaos`: the fault injection command line.
 
+mod disk_sweep;
 mod matrix;
 mod node_links;
 mod relay;
@@ -16,6 +17,9 @@ use clap::Parser;
 enum Command {
     /// Searches for seeds that break something, or repeats one. `cargo xtask sweep` runs this.
     Sweep(sweep::Sweep),
+    /// Damages each kind of file of real nodes and backups. `cargo xtask sweep --disks N` runs
+    /// this.
+    Disks(disk_sweep::DiskSweep),
     /// Calls over bad links in virtual time: audio and video quality, as tables. `cargo xtask bench
     /// media` runs this.
     Media(matrix::Media),
@@ -29,6 +33,7 @@ enum Command {
 fn main() -> Result<()> {
     match Command::parse() {
         Command::Sweep(args) => sweep::sweep(args),
+        Command::Disks(args) => disk_sweep::sweep(&args),
         Command::Media(args) => matrix::media(&args),
         Command::Relay(args) => node_links::print(&args),
         Command::Shape(args) => relay::shape(args),

@@ -50,7 +50,7 @@ groups:
           summary: "One write in a hundred takes over 500 ms on {{ $labels.instance }}."
 
       - alert: StoaDiskFills
-        expr: stoa_data_free_bytes < 0.15 * stoa_data_size_bytes or stoa_data_free_bytes < 1e9
+        expr: stoa_data_free_bytes < 0.15 * stoa_data_size_bytes or stoa_data_free_bytes < 1e9 or stoa_data_free_bytes < 1.5 * stoa_data_needed_bytes
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -59,6 +59,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'stoa_data_free_bytes', values: '46e9x20 44e9x20'}
+      - {series: 'stoa_data_size_bytes', values: '100e9x40'}
+      - {series: 'stoa_data_needed_bytes', values: '30e9x40'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - {eval_time: 27m, expr: *firing, exp_samples: [{labels: '{alertname="StoaDiskFills"}', value: 1}]}
+
+  - interval: 1m
+    input_series:
       - {series: 'stoa_data_faults{kind="disk_full"}', values: '0x20 1x20'}
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}

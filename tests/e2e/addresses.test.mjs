@@ -31,7 +31,7 @@ async function settled(nodes) {
     await until("the true addresses", async () => {
       const seen = await status(node);
       assert.deepEqual(seen.nodes.map(({ address, http, linked }) => `${address} ${http} ${linked}`).sort(), expected);
-      assert.deepEqual(seen.warnings.filter((warning) => warning.startsWith("Node ")), []);
+      assert.deepEqual(seen.warnings.filter((warning) => /^Node \d+ /.test(warning)), []);
       return true;
     });
   }
@@ -72,7 +72,7 @@ scenario("a moved node's disk is replaced as soon as the status has no warning, 
   await moved.spawn();
   await until("a link to the moved node, and no warning", async () => {
     const { nodes, warnings } = await status(first);
-    return nodes.every(({ linked }) => linked) && !warnings.some((warning) => warning.startsWith("Node "));
+    return nodes.every(({ linked }) => linked) && !warnings.some((warning) => /^Node \d+ /.test(warning));
   });
 
   await moved.end("SIGKILL");
@@ -163,7 +163,7 @@ extended("nodes with a shared secret follow a new list, and a wrong cluster.addr
   await third.spawn();
   await until("the new URL", async () => {
     const text = await cluster.status(first);
-    return new RegExp(`${meshAddress(third)} +https://c.example.org`).test(text) && !text.includes("warning: Node");
+    return new RegExp(`${meshAddress(third)} +https://c.example.org`).test(text) && !/warning: Node \d+ /.test(text);
   });
 });
 

@@ -30,7 +30,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "telemetry",
         sources: &[
             "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
-            "cluster/health/", "cluster/admin/src/monitor",
+            "cluster/health/", "cluster/admin/src/monitor", "platform/outbound/",
         ],
         scenarios: &["e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/traces."],
     },
@@ -55,7 +55,8 @@ pub(crate) const PARTS: &[Part] = &[
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
             "e2e/guides/regions.", "e2e/health.", "e2e/join.", "e2e/level.", "e2e/operations.",
-            "e2e/resources.", "e2e/storage/backup.", "e2e/storage/upkeep.", "e2e/upgrade.", "e2e/voters.",
+            "e2e/resources.", "e2e/storage/backup.", "e2e/storage/disks.", "e2e/storage/upkeep.",
+            "e2e/upgrade.", "e2e/voters.",
         ],
     },
     Part {
@@ -134,7 +135,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "call page",
         sources: &[
             "web/", "gateway/src/web/", "web/src/core/", "web/src/style/", "web/src/words/",
-            "web/src/chat/",
+            "web/src/chat/", "web/src/stats/",
         ],
         scenarios: &[
             "e2e/brand.", "e2e/connection-check.", "e2e/door-page.", "e2e/guides/calls-pages.",
@@ -146,7 +147,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "operators/", "state/machine/src/operators/", "state/machine/src/trail/",
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
-            "web/src/words/",
+            "web/src/words/", "platform/outbound/",
         ],
         scenarios: &["e2e/console.", "e2e/operators/", "e2e/routes.", "e2e/sms/page.", "solo/library/pages."],
     },
@@ -209,7 +210,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/", "node/src/live/", "gateway/src/sendfile/", "state/machine/src/stream_bans/",
             "state/machine/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
-            "live/service/src/live_to_rtp/",
+            "live/service/src/live_to_rtp/", "platform/outbound/",
         ],
         scenarios: &[
             "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
@@ -246,7 +247,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
             "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "gateway/src/livekit/twirp/egress",
+            "gateway/src/livekit/twirp/egress", "web/src/chat/",
         ],
         scenarios: &[
             "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.", "e2e/live/takeover.",
@@ -295,7 +296,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "library playback",
         sources: &[
             "media/package/", "media/playback/", "media/renditions/", "media/subtitles/",
-            "web/src/player/", "web/src/embed.", "storage/formats/",
+            "web/src/player/", "web/src/embed.", "web/src/words/", "storage/formats/",
         ],
         scenarios: &[
             "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",

@@ -28,6 +28,10 @@ pub(crate) struct Sweep {
     /// restore) with real processes, and reads back every acknowledged byte.
     #[arg(long, conflicts_with_all = ["what", "processes", "seconds"])]
     steps: Option<NonZeroU32>,
+    /// Damages a file of a real node or backup in so many cases, and checks what users and the
+    /// operator see then.
+    #[arg(long, value_name = "CASES", conflicts_with_all = ["what", "processes", "steps", "seconds"])]
+    disks: Option<NonZeroU32>,
     /// Runs this seed alone, and tells what happened in it.
     #[arg(long)]
     seed: Option<u64>,
@@ -44,6 +48,9 @@ pub(crate) struct Sweep {
 pub(crate) fn sweep(sweep: &Sweep) -> Result<()> {
     if sweep.processes || sweep.steps.is_some() {
         return processes(sweep);
+    }
+    if let Some(cases) = sweep.disks {
+        return disks(cases, sweep.seed.unwrap_or_else(fresh));
     }
     let mut cargo = cargo(&["run", "--quiet", "--locked", "--package", "chaos", "--", "sweep"]);
     for what in &sweep.what {
@@ -69,6 +76,15 @@ fn processes(sweep: &Sweep) -> Result<()> {
 
     let mut npm = npm("tests", &["run", "--silent", script]);
     run(npm.env("SWEEP_SEED", seed.to_string()).env(variable, length).env("STOA", stoa))
+}
+
+fn disks(cases: NonZeroU32, from: u64) -> Result<()> {
+    let stoa = up::build(false)?;
+    // A case mostly waits for nodes to start and to elect.
+    let jobs = cases.get().div_ceil(25).min(4);
+    let mut cargo = cargo(&["run", "--quiet", "--locked", "--package", "chaos", "--", "disks"]);
+    cargo.args(["--stoa", &stoa, "--from", &from.to_string(), "--cases", &cases.to_string()]);
+    run(cargo.args(["--jobs", &jobs.to_string()]))
 }
 
 /// A seed of its own for every second.

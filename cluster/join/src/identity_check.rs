@@ -21,7 +21,7 @@ const CHECKSUMS: &str = "checksums";
 const AUTHORITY_KEY: &str = "ca.key";
 const NAMES: [&str; 5] = [AUTHORITY_KEY, "ca.pem", "node", "node.key", "node.pem"];
 
-pub(crate) const LOST_IDENTITY_REMEDY: &str = "Put a sound copy back, or remove this node and add it again with an empty data folder. The only member of a cluster makes a new identity if you delete the folder `cluster/identity`";
+pub(crate) const LOST_IDENTITY_REMEDY: &str = "Put a sound copy back, or remove this node and add it again with an empty data folder. The only member of a cluster makes a new identity if you delete the folder `cluster/identity`, and remove `cluster.peers` and the token from its settings";
 
 /// The sound files of a folder `identity`.
 #[derive(Clone)]
@@ -66,7 +66,7 @@ impl IdentityFiles {
         let remedy = match suspects[..] {
             [] => return Ok(()),
             [AUTHORITY_KEY | "ca.pem"] => {
-                "Copy it from another node that votes. The only member of a cluster makes a new identity if you delete the folder `cluster/identity`"
+                "Copy it from another node that votes. The only member of a cluster makes a new identity if you delete the folder `cluster/identity`, and remove `cluster.peers` and the token from its settings"
             }
             ["node"] => "Write this node's id into it, as the file `cluster/node` has it",
             _ => LOST_IDENTITY_REMEDY,

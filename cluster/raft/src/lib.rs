@@ -30,11 +30,12 @@
 //! `start`, `restore` and `handle` the public API; `compaction` when snapshots are taken;
 //! `distance` nodes too far away to vote; `single_node` the parking of timers;
 //! `queue_worker` where the writer and the applier run, and `vital_tasks` the rest; `integrity`
-//! damaged, old and foreign data, and sick disks.
+//! and `condition` damaged, old and foreign data, and sick disks.
 
 mod addresses;
 mod clock;
 mod compaction;
+mod condition;
 mod config;
 mod distance;
 mod error;
@@ -80,15 +81,13 @@ use tokio::sync::mpsc;
 
 pub use self::{
     clock::TimeSource,
+    condition::fault::DataFault,
     config::{Config, LinkConfig, Start},
     error::{ProposeError, StartError},
     file::free_bytes,
     handle::{COMMAND_BYTES_MAX, ClusterHandle, LeaderChanges},
     hello::Hello,
-    integrity::{
-        fault::DataFault,
-        upkeep::{ReclaimStep, ScrubReport, UpkeepError},
-    },
+    integrity::upkeep::{ReclaimStep, ScrubReport, UpkeepError},
     level::{Incompatible, LevelOptions, set_hold},
     location::{Advertised, Location, UnreachedAddress},
     member::{Member, Nodes, Role},

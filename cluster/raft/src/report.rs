@@ -35,8 +35,7 @@ const STEADY_AFTER: Duration = Duration::from_secs(3);
 const LINES_MAX: u32 = 4;
 const LINE_EVERY: Duration = Duration::from_secs(60);
 
-/// A disk with less room than this has a line in the log and a warning for operators: a node whose
-/// disk is full stops.
+/// A disk with less room than this has a line in the log and a warning for operators.
 pub const FREE_BYTES_MIN: u64 = 1 << 30;
 
 /// The cluster as a node sees it at one moment.
@@ -254,7 +253,7 @@ fn log(me: NodeId, note: Note, why: impl Fn(NodeId) -> String) {
         Note::Removed(node) => tracing::info!(node = node.0, "a node was removed from the cluster"),
         Note::DiskFills { free_bytes } => tracing::warn!(
             free_mb = free_bytes / 1_000_000,
-            "data disk is low on space; the node stops when it is full"
+            "data disk is low on space; new messages are refused before it is full"
         ),
         Note::DiskHasRoom => tracing::info!("data disk has enough space again"),
         Note::Changed { node, address, role } => {

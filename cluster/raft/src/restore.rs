@@ -19,9 +19,9 @@ use tokio::sync::oneshot;
 
 use crate::{
     clock,
+    condition::cluster_id,
     error::StartError,
     file::{remove_dir_if_there, rename_durably},
-    integrity::cluster_id,
     level,
     log::{self, EntryId, Log, Vote},
     member::Member,

@@ -31,9 +31,10 @@ use tokio::{
 
 use crate::{
     addresses::AddressBook,
+    condition::{NodeCondition, recovery::Recovery},
     error::error_chain,
     group_commit::Submission,
-    integrity::{checkup::Checkups, condition::NodeCondition, recovery::Recovery},
+    integrity::checkup::Checkups,
     log_time::ClusterClock,
     membership::{self, MembershipManager},
     pending_proposals::Leadership,

@@ -20,6 +20,11 @@ use crate::{
     addresses::AddressTracker,
     clock,
     compaction::Compaction,
+    condition::{
+        NodeCondition,
+        fault::DataFault,
+        recovery::{Marker, Recovery},
+    },
     config::{Config, LinkConfig, Start},
     distance::Distances,
     error::{StartError, error_chain},
@@ -27,11 +32,8 @@ use crate::{
     handle::{ClusterHandle, ClusterInner, ClusterTasks, close_log},
     integrity::{
         checkup::Checkups,
-        condition::NodeCondition,
         disk,
-        fault::DataFault,
         folder::{self, OpenFolder},
-        recovery::Recovery,
         upkeep::Upkeep,
     },
     level::LocalLevel,
@@ -205,7 +207,7 @@ fn applier_parts<O>(
         transport.require_cluster(cluster);
     }
     let (dir, log) = (config.dir.clone(), folder.log.clone());
-    let mut condition = NodeCondition::new(dir, log, Arc::clone(&transport), folder.recovery);
+    let mut condition = NodeCondition::new(dir, log, Arc::clone(&transport), folder.marker);
     condition.was_discarded = folder.was_discarded;
     for what in folder.mended.iter().cloned() {
         condition.remember(DataFault::Mended { what });
@@ -259,7 +261,7 @@ async fn replay<M: StateMachine>(
         tracing::info!("row store rebuilt");
     }
     live.store(true, Ordering::Release);
-    raft.runtime_config().elect(folder.recovery == Recovery::Done);
+    raft.runtime_config().elect(folder.marker == Marker::Absent);
     raft.run();
     Ok((raft, running))
 }
@@ -290,6 +292,7 @@ async fn spawn_upkeep(
         snapshots: snapshots.clone(),
         condition,
         applied,
+        failed: tasks.failure(),
         turn: Mutex::default(),
     });
     // A node that starts on a full disk must know that before its first request.

@@ -16,6 +16,11 @@ impl VitalTasks {
         Self { running: JoinSet::new(), failed }
     }
 
+    /// Fails the node when it is set to true.
+    pub(crate) fn failure(&self) -> watch::Sender<bool> {
+        self.failed.clone()
+    }
+
     pub(crate) fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let failed = self.failed.clone();
         self.running.spawn(async move {

@@ -2,4 +2,5 @@
 
 #[cfg(test)]
 mod conflicts;
+#[cfg(test)]
 mod levels;

@@ -133,6 +133,9 @@ pub(crate) struct Config {
     /// `--skip-command`; not a key.
     #[serde(skip)]
     pub(crate) skip_commands: Vec<cluster_raft::CommandName>,
+    /// `--accept-lost-log`; not a key.
+    #[serde(skip)]
+    pub(crate) accepts_lost_log: bool,
 }
 
 /// Media settings.
@@ -428,6 +431,7 @@ impl Default for Config {
             program: String::new(),
             public_ip: None,
             skip_entries: Vec::new(),
+            accepts_lost_log: false,
             skip_commands: Vec::new(),
             operators: operators::OperatorsConfig::default(),
             limit: Limit::default(),

@@ -18,6 +18,7 @@ use platform_log::LogClient;
 use proto::level::Level;
 use rooms_control::NodeGauges;
 use rooms_webhooks::{WebhookCounts, Webhooks};
+use rustix::fs::{StatVfs, statvfs};
 use sfu_shard::{
     ShardHandle,
     metrics::{DropReason, LATENCY_BOUNDS_US, ShardMetrics},
@@ -75,7 +76,7 @@ impl Metrics {
         streams: StreamRegistry,
         log: LogClient,
     ) -> Router {
-        let scrape = move || async move { self.render(webhooks.counts(), &streams, &log) };
+        let scrape = move || async move { self.render(webhooks.counts(), &streams, &log).await };
         Router::new().route("/metrics", get(scrape))
     }
 
@@ -83,7 +84,7 @@ impl Metrics {
     pub(crate) fn probe(&self, streams: StreamRegistry, has_tls: bool) -> MetricsProbe {
         let metrics = self.clone();
         Box::new(move || {
-            let scrape = metrics.collect(&streams);
+            let scrape = metrics.collect(&streams, statvfs(&metrics.data).ok());
             let others =
                 metrics.log.members().into_iter().filter(|node| *node != metrics.log.node());
             let peers = others.map(|node| node.0).collect();
@@ -92,8 +93,17 @@ impl Metrics {
     }
 
     /// Renders a scrape in Prometheus' text format.
-    fn render(&self, webhooks: WebhookCounts, streams: &StreamRegistry, log: &LogClient) -> String {
-        let mut scrape = self.collect(streams);
+    async fn render(
+        &self,
+        webhooks: WebhookCounts,
+        streams: &StreamRegistry,
+        log: &LogClient,
+    ) -> String {
+        // A disk that hangs must not hold back the metric that says so.
+        let data = self.data.clone();
+        let disk = self.process.ask_disk(move || statvfs(&data).ok()).await.flatten();
+
+        let mut scrape = self.collect(streams, disk);
         collect_webhooks(&mut scrape, webhooks);
         let backed_up_at = log.state().last_backup.map_or(0, |backup| backup.at.as_secs());
         scrape.count("stoa_backup_last_success_timestamp_seconds", &[], backed_up_at);
@@ -102,11 +112,11 @@ impl Metrics {
         scrape.to_string()
     }
 
-    fn collect(&self, streams: &StreamRegistry) -> Exposition {
+    fn collect(&self, streams: &StreamRegistry, disk: Option<StatVfs>) -> Exposition {
         let status = self.log.status();
         let mut scrape = Exposition::from_recorder(&self.recorded(&status));
         collect_process(&mut scrape, self.started_at);
-        self.collect_disk(&mut scrape);
+        self.collect_disk(&mut scrape, disk);
         collect_rooms(&mut scrape, *self.gauges.borrow());
         collect_streams(&mut scrape, streams);
         collect_raft(&mut scrape, &status);
@@ -145,8 +155,9 @@ impl Metrics {
         }
     }
 
-    fn collect_disk(&self, scrape: &mut Exposition) {
-        if let Ok(disk) = rustix::fs::statvfs(&self.data) {
+    fn collect_disk(&self, scrape: &mut Exposition, disk: Option<StatVfs>) {
+        scrape.count("stoa_data_needed_bytes", &[], self.log.needed_free_bytes());
+        if let Some(disk) = disk {
             scrape.count("stoa_data_free_bytes", &[], disk.f_bavail.saturating_mul(disk.f_frsize));
             scrape.count("stoa_data_size_bytes", &[], disk.f_blocks.saturating_mul(disk.f_frsize));
         }

@@ -42,6 +42,7 @@ pub(super) fn vitals(scrape: &Exposition, mut peers: Vec<u16>, has_tls: bool) ->
     let disk = Disk {
         free_bytes: count("stoa_data_free_bytes"),
         size_bytes: count("stoa_data_size_bytes"),
+        needed_bytes: count("stoa_data_needed_bytes"),
     };
     let certificate = match count("stoa_tls_certificate_expiry_timestamp_seconds") {
         0 if has_tls => Certificate::Missing,

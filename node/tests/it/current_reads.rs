@@ -15,7 +15,7 @@ const LAG: Duration = SECOND;
 
 /// The routes that answer a caller without a token at once and without the header [`STALE`], when
 /// their node has no leader. A star stands for any rest.
-const EXEMPT: [&str; 28] = [
+const EXEMPT: [&str; 31] = [
     // Media and sessions. Their misses catch up.
     "/live/*",
     "/v1/edge/*",
@@ -23,6 +23,10 @@ const EXEMPT: [&str; 28] = [
     "/whip/*",
     "/whep/*",
     "/rtc*",
+    // What viewers poll.
+    "/v1/streams/{stream}/card",
+    "/v1/streams/{stream}/pass",
+    "/v1/rooms/{room}/audience",
     // These catch up once they know their caller.
     "/agent",
     "/im/v1/ws",

@@ -79,6 +79,7 @@ pub(crate) async fn run(client: Weak<Inner>, dispatcher: Arc<Dispatcher>, starte
 
         let _ = tokio::time::timeout(TICK, dispatcher.due.notified()).await;
         let Some(log) = upgrade() else { return };
+        log.note_leader();
         if log.is_leader() {
             // What is refused is still due at the next tick.
             let commands = due(&log, log.log_time()).into_iter();

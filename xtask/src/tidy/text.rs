@@ -21,8 +21,9 @@ pub(crate) fn check(files: &[File]) -> Vec<String> {
     for file in files.iter().filter(|file| !file.path.starts_with(SELF) && !is_recorded(&file.path))
     {
         let Some(text) = &file.text else { continue };
+        let is_paused = runs_on_a_paused_clock(text);
         for (number, line) in text.lines().enumerate() {
-            let faults = line_rules(&file.path, line);
+            let faults = line_rules(&file.path, line, is_paused);
             broken.extend(
                 faults.iter().map(|faults| format!("{}:{}: {faults}", file.path, number + 1)),
             );
@@ -34,7 +35,13 @@ pub(crate) fn check(files: &[File]) -> Vec<String> {
     broken
 }
 
-fn line_rules(path: &str, line: &str) -> Vec<&'static str> {
+/// On a paused clock a sleep waits for nothing: it is how a stand-in is slow.
+fn runs_on_a_paused_clock(text: &str) -> bool {
+    let paused = text.matches("#[tokio::test(start_paused = true)]").count();
+    paused > 0 && paused == text.matches("#[tokio::test").count()
+}
+
+fn line_rules(path: &str, line: &str, is_paused: bool) -> Vec<&'static str> {
     let mut faults = Vec::new();
     if line.ends_with([' ', '\t', '\r']) {
         faults.push("trailing space");
@@ -46,7 +53,7 @@ fn line_rules(path: &str, line: &str) -> Vec<&'static str> {
         faults.push("left-over work: do it or file an issue");
     }
     let tests = is_test(path) || path.starts_with("tests/");
-    if tests && is_code(path) && !WAITS.contains(&path) && sleeps(line) {
+    if tests && is_code(path) && !is_paused && !WAITS.contains(&path) && sleeps(line) {
         faults.push("a test waits for a condition, never for a time");
     }
     if path.ends_with("package-lock.json") && line.contains("\"resolved\":") {

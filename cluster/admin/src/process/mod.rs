@@ -135,7 +135,7 @@ impl Process {
     }
 
     /// Runs what may wait for a disk. `None` if that does not answer in time.
-    pub(crate) async fn ask_disk<T: Send + 'static>(
+    pub async fn ask_disk<T: Send + 'static>(
         &self,
         question: impl FnOnce() -> T + Send + 'static,
     ) -> Option<T> {

@@ -154,6 +154,9 @@ impl Upkeep {
                 None => self.schedule.on_scrubbed(started_at).await,
                 Some(_) => self.schedule.on_failed(self.cluster.now()),
             }
+            if outcome.faults.iter().any(|fault| fault.kind == "damaged") {
+                self.schedule.on_damage_left().await;
+            }
         }
 
         if let Some(run) = self.run.lock().as_mut() {

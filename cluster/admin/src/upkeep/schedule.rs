@@ -50,6 +50,13 @@ impl ScrubSchedule {
         }
     }
 
+    /// A restart forgets what a scrub has found. A file without a time makes it look again.
+    pub(super) async fn on_damage_left(&self) {
+        if let Err(error) = fs::write(&self.path, "damage is left\n").await {
+            tracing::warn!(%error, "the next start will not know that a scrub has left damage");
+        }
+    }
+
     /// Lets the other nodes have their turns before this one tries again.
     pub(super) fn on_failed(&self, now: LogTime) {
         *self.due_at.lock() = self.every.map(|_| now + RETRY_AFTER);
@@ -146,6 +153,16 @@ mod tests {
             }
         }
         assert_eq!(scrubbed_on, [14, 28]);
+    }
+
+    #[tokio::test]
+    async fn a_scrub_that_leaves_damage_is_repeated_after_a_restart() {
+        let data = tempfile::tempdir().unwrap();
+        let schedule = started(data.path(), NOW).await;
+        schedule.on_damage_left().await;
+
+        assert!(!schedule.is_due(NOW));
+        assert!(started(data.path(), NOW).await.is_due(NOW));
     }
 
     #[tokio::test]

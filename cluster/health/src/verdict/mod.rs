@@ -70,6 +70,9 @@ pub struct Disk {
     pub free_bytes: u64,
     /// Its size.
     pub size_bytes: u64,
+    /// The free bytes below which it counts as full. A node of 0.3.0 reports none.
+    #[serde(default)]
+    pub needed_bytes: u64,
 }
 
 /// A node's certificate.
@@ -276,10 +279,13 @@ impl Facts {
     }
 }
 
-fn of_disk(node: u16, Disk { free_bytes, size_bytes }: Disk) -> Option<Trouble> {
+fn of_disk(node: u16, Disk { free_bytes, size_bytes, needed_bytes }: Disk) -> Option<Trouble> {
     if free_bytes < DISK_FREE_BYTES_MIN {
         return Some(Trouble::DiskFull { node, free_bytes });
     }
-    let is_filling = free_bytes < size_bytes / 100 * DISK_FREE_PERCENT_MIN;
+
+    // With many rows, new data is refused long before the share is reached.
+    let is_filling = free_bytes < size_bytes / 100 * DISK_FREE_PERCENT_MIN
+        || free_bytes < needed_bytes.saturating_add(needed_bytes / 2);
     is_filling.then_some(Trouble::DiskFilling { node, free_bytes })
 }

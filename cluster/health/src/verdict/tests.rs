@@ -8,7 +8,7 @@ fn sound() -> Facts {
     let vitals = Vitals {
         applied: 100,
         committed_earlier: 90,
-        disk: Some(Disk { free_bytes: 50 * GIB, size_bytes: 100 * GIB }),
+        disk: Some(Disk { free_bytes: 50 * GIB, size_bytes: 100 * GIB, needed_bytes: GIB }),
         open_files: 100,
         open_files_max: 1_000,
         certificate: Certificate::Until(NOW_S + 30 * 86_400),
@@ -93,12 +93,25 @@ fn a_node_is_behind_only_if_it_lacks_old_entries() {
 #[test]
 fn a_disk_is_judged_by_its_share_and_by_its_bytes() {
     let free = |free_bytes| {
-        if_second(|vitals| vitals.disk = Some(Disk { free_bytes, size_bytes: 100 * GIB }))
+        if_second(|vitals| {
+            vitals.disk = Some(Disk { free_bytes, size_bytes: 100 * GIB, needed_bytes: GIB });
+        })
     };
 
     assert_eq!(free(16 * GIB), []);
     assert_eq!(free(14 * GIB), [Trouble::DiskFilling { node: 2, free_bytes: 14 * GIB }]);
     assert_eq!(free(GIB - 1), [Trouble::DiskFull { node: 2, free_bytes: GIB - 1 }]);
+}
+
+#[test]
+fn a_disk_with_many_rows_is_named_before_it_refuses_data() {
+    let free = |free_bytes| {
+        let disk = Disk { free_bytes, size_bytes: 100 * GIB, needed_bytes: 30 * GIB };
+        if_second(|vitals| vitals.disk = Some(disk))
+    };
+
+    assert_eq!(free(45 * GIB), []);
+    assert_eq!(free(44 * GIB), [Trouble::DiskFilling { node: 2, free_bytes: 44 * GIB }]);
 }
 
 #[test]

@@ -6,13 +6,13 @@ use proto::cluster::ClusterIdentity;
 use tokio::sync::mpsc;
 
 use super::ClusterHandle;
-use crate::{DataFault, ReclaimStep, ScrubReport, UpkeepError, integrity::cluster_id};
+use crate::{DataFault, ReclaimStep, ScrubReport, UpkeepError};
 
 impl ClusterHandle {
     /// Which cluster this is. `None` below feature level 5, and until a new node has caught up.
     #[must_use]
     pub fn identity(&self) -> Option<ClusterIdentity> {
-        self.shared.store.read(cluster_id::read).ok().flatten()
+        self.shared.upkeep.condition.state.lock().identity.clone()
     }
 
     /// What is wrong with this node's data, disk and links, and what was mended in the last day.
@@ -35,6 +35,12 @@ impl ClusterHandle {
     #[must_use]
     pub fn is_out_of_space(&self) -> bool {
         self.shared.upkeep.condition.is_out_of_space()
+    }
+
+    /// The free bytes below which this node's disk counts as full.
+    #[must_use]
+    pub fn needed_free_bytes(&self) -> u64 {
+        self.shared.upkeep.condition.state.lock().room.map_or(0, |room| room.needed_bytes)
     }
 
     /// Reads this node's log, snapshot and rows from the disk, mends what is damaged, and compares

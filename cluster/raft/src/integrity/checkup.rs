@@ -6,19 +6,18 @@ use futures_util::future::join_all;
 use mesh::{LinkConflict, Mesh, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::{id::NodeId, level::Level};
-use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-use super::{
-    condition::NodeCondition,
-    fault::DataFault,
-    recovery::{Floor, Marker, Recovery},
-    sums::{self, SumAt},
-};
 use crate::{
     clock,
+    condition::{
+        NodeCondition,
+        checkup::Checkup,
+        fault::DataFault,
+        recovery::{Floor, Marker, Recovery},
+        sums,
+    },
     level::LocalLevel,
-    log::{EntryId, Vote},
     member::node_id,
     raft::Raft,
     single_node,
@@ -30,18 +29,6 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 const COMPARE_EVERY: Duration = Duration::from_secs(10);
 /// ..and whenever the log has grown by so much, since their disks fill with it.
 const ASK_AFTER_BYTES: u64 = 8 << 20;
-
-/// A node's answer. It crosses the mesh between different programs, so new fields come last.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Checkup {
-    pub(crate) vote: Option<Vote>,
-    pub(crate) last: Option<EntryId>,
-    /// The voters, or the old and the new ones during a change.
-    pub(crate) voters: Vec<Vec<NodeId>>,
-    pub(crate) is_recovering: bool,
-    pub(crate) is_short_of_space: bool,
-    pub(crate) sums: Vec<SumAt>,
-}
 
 /// Asks and answers for one node.
 pub(crate) struct Checkups {
@@ -78,6 +65,14 @@ impl Checkups {
         loop {
             single_node::park(&self.raft).await;
             sleep(LOOK_EVERY).await;
+            if self.condition.state.lock().lost_by_cluster.is_some() {
+                // It compares with nobody, and stays as it is until its operator acts.
+                self.raft.runtime_config().elect(false);
+                if self.mark(Marker::LostByCluster).await {
+                    return;
+                }
+                continue;
+            }
             self.recover().await;
 
             let (applied, differs, is_short) = {
@@ -118,10 +113,10 @@ impl Checkups {
         self.condition.set_out_of_space(is_any_short && with_room * 2 <= voters.len());
 
         let others = answers.iter().map(|(node, answer)| (*node, answer.sums.as_slice())).collect();
-        self.on_comparison(sums::compare(&own.sums, &others, voters.len()));
+        self.on_comparison(sums::compare(&own.sums, &others, voters.len())).await;
     }
 
-    fn on_comparison(&self, verdict: Option<DataFault>) {
+    async fn on_comparison(&self, verdict: Option<DataFault>) {
         let before =
             std::mem::replace(&mut self.condition.state.lock().rows_differ, verdict.clone());
         let Some(fault) = verdict.filter(|fault| before.as_ref() != Some(fault)) else { return };
@@ -132,21 +127,31 @@ impl Checkups {
         if !is_outvoted || self.condition.was_discarded || self.level.get() < Level::RELEASE_0_4 {
             return;
         }
-        match Marker::Discard.write(&self.condition.dir) {
-            Ok(()) => {
-                tracing::error!(
-                    "stopping the node; at its next start it takes the rows of the others"
-                );
-                self.level.failed.send_replace(true);
-            }
-            Err(error) => tracing::error!(%error, "the wrong rows could not be marked"),
+        if self.mark(Marker::Discard).await {
+            tracing::error!("stopping the node; at its next start it takes the rows of the others");
+            self.level.failed.send_replace(true);
         }
+    }
+
+    /// Writes the folder's marker, and returns whether that worked.
+    async fn mark(&self, marker: Marker) -> bool {
+        let dir = self.condition.dir.clone();
+        let written = tokio::task::spawn_blocking(move || marker.write(&dir)).await;
+        let written = written.map_err(std::io::Error::other).flatten();
+        written
+            .inspect_err(
+                |error| tracing::error!(%error, ?marker, "the data folder could not be marked"),
+            )
+            .is_ok()
     }
 
     /// Takes the next step of a recovery, if one is under way.
     async fn recover(&self) {
         let next = match self.condition.recovery() {
-            Recovery::Done if self.is_refused_as_clone() => Recovery::AsksWitnesses,
+            Recovery::Done if self.is_refused_as_clone() => {
+                self.mark(Marker::Recovering).await;
+                Recovery::AsksWitnesses
+            }
             Recovery::Done => return,
             Recovery::AsksWitnesses => {
                 let answers = self.ask(|_| true).await;
@@ -158,9 +163,7 @@ impl Checkups {
                 if !floor.is_reached_by(self.condition.log.vote(), applied) {
                     return;
                 }
-                let dir = self.condition.dir.clone();
-                let removed = tokio::task::spawn_blocking(move || Marker::Absent.write(&dir)).await;
-                if !matches!(removed, Ok(Ok(()))) {
+                if !self.mark(Marker::Absent).await {
                     return;
                 }
                 tracing::info!("the node has caught up, and votes again");
@@ -176,7 +179,8 @@ impl Checkups {
     fn is_refused_as_clone(&self) -> bool {
         let is_refusal =
             |conflict: &LinkConflict| matches!(conflict, LinkConflict::RefusedAsDuplicate { .. });
-        self.condition.transport.conflicts().iter().any(is_refusal)
+        self.level.get() >= Level::RELEASE_0_4
+            && self.condition.transport.conflicts().iter().any(is_refusal)
             && self.raft.metrics().borrow_watched().cluster_committed.is_none()
     }
 

@@ -5,12 +5,9 @@ use std::{fs::File, io, path::PathBuf, thread};
 
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 
-use super::{
-    cluster_id,
-    recovery::{Marker, Recovery},
-};
 use crate::{
-    config::{Config, Start},
+    condition::{cluster_id, recovery::Marker},
+    config::Config,
     error::{StartError, error_chain},
     file::remove_file_if_there,
     level::{self, LevelRow},
@@ -35,7 +32,7 @@ pub(crate) struct OpenFolder {
     /// The level of the rows.
     pub(crate) level: Level,
     pub(crate) cluster: Option<ClusterId>,
-    pub(crate) recovery: Recovery,
+    pub(crate) marker: Marker,
     /// All data was discarded, because most voters had other rows.
     pub(crate) was_discarded: bool,
     /// Each file that was mended, and what was wrong with it.
@@ -116,19 +113,22 @@ impl<'a> Parts<'a> {
         let was_discarded = Marker::read(dir)? == Marker::Discard;
         if was_discarded {
             self.discard_all(format!(
-                "the rows in {} differed from those of most voters",
-                dir.display()
+                "the rows differed from those of most voters, and are kept in {}/damaged",
+                store_dir(self.config).display()
             ))?;
         }
         self.check_snapshot(cluster)?;
         self.check_log(cluster.is_some())?;
         let log = self.mend_log(&mut cluster)?;
 
+        // The file is written before the log is told, but may come after the rows.
+        let path = dir.join(cluster_id::FILE);
+        let was_written = log.cluster().is_some() || path.exists();
         if let Some(cluster) = cluster
             && cluster_id::write_file(dir, cluster)?
+            && was_written
         {
-            self.mended
-                .push(format!("{} was wrong or missing", dir.join(cluster_id::FILE).display()));
+            self.mended.push(format!("{} was wrong or missing", path.display()));
         }
         if self.config.accepts_lost_log && self.base()?.is_some() {
             Marker::Absent.write(dir)?;
@@ -141,7 +141,6 @@ impl<'a> Parts<'a> {
                 "row store is empty; rebuilding it from snapshot and log before serving"
             );
         }
-        let is_recovering = Marker::read(dir)? != Marker::Absent;
         Ok(OpenFolder {
             log,
             store: self.store.clone(),
@@ -149,7 +148,7 @@ impl<'a> Parts<'a> {
             is_remade,
             level: self.store.read(LevelRow::read)?.level,
             cluster,
-            recovery: if is_recovering { Recovery::AsksWitnesses } else { Recovery::Done },
+            marker: Marker::read(dir)?,
             was_discarded,
             mended: std::mem::take(&mut self.mended),
         })
@@ -164,7 +163,14 @@ impl<'a> Parts<'a> {
             (store_dir(config), self.store.read(cluster_id::read)?.map(|identity| identity.id)),
             (self.snapshots.path(), self.snapshots.cluster_at_start()),
         ];
-        let ids: Vec<_> = parts.iter().filter_map(|(_, id)| *id).collect();
+        let mut ids: Vec<_> = parts.iter().filter_map(|(_, id)| *id).collect();
+        // A snapshot is kept only after the rows have taken it, so its id alone is not this node's.
+        if ids.len() == 1
+            && self.snapshots.cluster_at_start().is_some()
+            && self.applied()?.is_some()
+        {
+            ids.clear();
+        }
         let own = cluster_id::most_common(&ids).map_err(|_| {
             let named = parts.iter().filter_map(|(path, id)| {
                 Some(format!("{} has cluster {}", path.display(), (*id)?))
@@ -261,10 +267,14 @@ impl<'a> Parts<'a> {
         } else if at_base.is_some_and(|entry| Some(entry.id) != base) {
             format!("{path} has other entries than those that the rows were made of")
         } else {
+            // A crash can leave it so, but a log that was put back or cut short looks the same.
+            if is_behind && !is_restored && self.may_recover()? {
+                tracing::warn!(path, "the log ends before the rows");
+                Marker::Recovering.write(&self.config.dir)?;
+            }
             // Raft will begin the log behind the rows, so a snapshot must reach as far.
             if is_behind && self.snapshot_end() < base {
                 self.snapshots.build(&self.store)?;
-                self.mended.push(format!("{path} ended before the rows"));
             }
             return Ok(());
         };
@@ -293,7 +303,7 @@ impl<'a> Parts<'a> {
             }
         } else if config.accepts_lost_log {
             tracing::warn!(what, "going on without the log, as asked");
-        } else if self.has_other_voters() {
+        } else if self.has_other_voters() || (base.is_none() && tail.is_none()) {
             return Err(StartError::Unmendable { what, remedy: self.last_remedy() });
         } else if tail.is_none() {
             return Err(StartError::Unmendable { what, remedy: LOST_LOG_REMEDY });
@@ -346,16 +356,17 @@ impl<'a> Parts<'a> {
 
     /// Whether other voters can give back what this node has lost.
     fn may_recover(&self) -> io::Result<bool> {
+        let dir = &self.config.dir;
         // Below this level, they may be programs that answer no recovering node.
-        Ok(self.has_other_voters() && level::marked(&self.config.dir)? >= Level::RELEASE_0_4)
+        let has_witnesses = self.has_other_voters() && level::marked(dir)? >= Level::RELEASE_0_4;
+        Ok(has_witnesses || Marker::read(dir)? == Marker::Recovering)
     }
 
+    /// False also if neither the rows nor a snapshot tell: an only voter would wait for ever.
     fn has_other_voters(&self) -> bool {
         let me = u64::from(self.config.node.0);
-        match self.members.as_ref().filter(|header| header.last.is_some()) {
-            Some(header) => header.membership.voter_ids().any(|voter| voter != me),
-            None => self.config.start == Start::Join,
-        }
+        let mut voters = self.members.iter().flat_map(|header| header.membership.voter_ids());
+        voters.any(|voter| voter != me)
     }
 
     fn last_remedy(&self) -> &'static str {

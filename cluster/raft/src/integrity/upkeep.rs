@@ -16,8 +16,12 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{cluster_id, condition::NodeCondition, disk::DiskRoom, fault::DataFault};
 use crate::{
+    condition::{
+        NodeCondition, cluster_id,
+        fault::DataFault,
+        room::{DiskRoom, sled_file_bytes},
+    },
     error::error_chain,
     file::remove_dir_if_there,
     log::quarantine_path,
@@ -33,6 +37,8 @@ use crate::{
 
 /// How long raft may take for each of its steps.
 const STEP_WITHIN: Duration = Duration::from_secs(60);
+/// How long the end of the log usually takes to be applied, at most.
+const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 const MEND_AGAIN_AFTER: Duration = Duration::from_secs(60);
 /// On a full disk, a log of this size is purged without waiting for its usual size.
@@ -91,6 +97,7 @@ pub(crate) struct Upkeep {
     pub(crate) snapshots: Snapshots,
     pub(crate) condition: Arc<NodeCondition>,
     pub(crate) applied: watch::Receiver<Option<u64>>,
+    pub(crate) failed: watch::Sender<bool>,
     pub(crate) turn: Mutex<()>,
 }
 
@@ -110,6 +117,16 @@ impl Upkeep {
     async fn mend_found(&self) -> bool {
         let _turn = self.turn.lock().await;
         let entry = self.condition.log.damaged_entry();
+        if let Some(entry) =
+            entry.as_ref().filter(|entry| Some(entry.index) > *self.applied.borrow())
+        {
+            // No snapshot can replace it. The log is marked, so the next start mends it.
+            let path = entry.path.display();
+            tracing::error!(%path, "a log entry that is not applied yet is damaged; stopping the node");
+            self.failed.send_replace(true);
+            return true;
+        }
+
         let in_log = entry.map(|entry| {
             format!("entry {} in {} is unreadable", entry.index, entry.path.display())
         });
@@ -226,8 +243,7 @@ impl Upkeep {
     }
 
     async fn rewrite_rows(&self) -> Result<(), UpkeepError> {
-        // sled's file is about twice its rows.
-        self.check_room(self.store.totals().sled.bytes * 2).await?;
+        self.check_room(sled_file_bytes(self.store.totals())).await?;
         let store = self.store.clone();
         blocking(move || Ok(store.rewrite_sled()?)).await
     }
@@ -242,8 +258,18 @@ impl Upkeep {
         let rolled_at = last();
         // A new leader may take back the end of the log.
         let is_applied = || *self.applied.borrow() >= rolled_at.min(last());
-        until("the end of the log is not committed", || async { is_applied() }).await?;
+        let committed = || until("the end of the log is not committed", || async { is_applied() });
+        // A new leader commits nothing for as long as it looks for its followers at a damaged
+        // entry.
+        if timeout(COMMIT_WITHIN, committed()).await.is_err() {
+            self.purge_applied().await?;
+            committed().await?;
+        }
+        self.purge_applied().await
+    }
 
+    /// Replaces the entries that are applied by a snapshot.
+    async fn purge_applied(&self) -> Result<(), UpkeepError> {
         let Some(index) = self.renew_snapshot().await? else { return Ok(()) };
         until("a node that lags still reads the log", || async {
             let _stopping = self.raft.trigger().purge_log(index).await;

@@ -13,7 +13,7 @@ use super::types::{
     stored_vote,
 };
 use crate::{
-    integrity::condition::NodeCondition,
+    condition::NodeCondition,
     level::{self, LocalLevel},
     log::{DurableCallback, Log},
 };

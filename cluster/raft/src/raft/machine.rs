@@ -32,8 +32,8 @@ use super::{
 use crate::{
     AppliedCommand, Event, StateMachine, Unreadable,
     clock::TimeSource,
+    condition::{NodeCondition, cluster_id, sums::is_checkpoint},
     error::ProposeError,
-    integrity::{cluster_id, condition::NodeCondition, sums::is_checkpoint},
     level::{Incompatible, LevelRow, LocalLevel},
     log_time::ClusterClock,
     member::{Member, node_id},
@@ -213,6 +213,7 @@ impl<M: StateMachine> Applier<M> {
         around.level.enter(level)?;
         if let Some(identity) = around.store.read(cluster_id::read)? {
             around.condition.claim(identity.id)?;
+            around.condition.state.lock().identity = Some(identity);
         }
         let restored = around.store.read(|view| catch_panic(|| machine.restore(view)))?;
         let restored = restored.unwrap_or_else(|message| Err(Unreadable(message)));
@@ -272,6 +273,10 @@ impl<M: StateMachine> Applier<M> {
         around.clock.on_applied(header.at);
         *position.get() = header;
         around.level.publish(level);
+        if level >= Level::RELEASE_0_4 && around.condition.state.lock().identity.is_none() {
+            let identity = around.store.read(cluster_id::read)?;
+            around.condition.state.lock().identity = identity;
+        }
         around.publish_applied(last);
         if let Some(LeaderId { term, node_id: node }) = leader {
             around.pending.on_leader_change(Leadership { term, node });

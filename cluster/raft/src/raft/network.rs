@@ -4,13 +4,13 @@ use std::{
     future::Future,
     sync::{
         Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
 use futures_util::{Stream, StreamExt, stream};
-use mesh::{ConnectionClass, LinkError, RpcClient, Service};
+use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot,
     async_runtime::watch::WatchReceiver,
@@ -40,7 +40,7 @@ use super::{
 };
 use crate::{
     clock,
-    integrity::{condition::NodeCondition, fault::DataFault},
+    condition::{NodeCondition, fault::DataFault},
     log::Log,
     member::{Member, Role, node_id},
 };
@@ -59,6 +59,10 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 /// read, so it would ask again at once, and spin for as long as the link refuses at once.
 const REOPEN_AFTER: Duration = Duration::from_millis(50);
 
+/// Entries are answered when they are on disk. A node that takes longer is sent them again.
+const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+/// After a snapshot was not taken, the next try waits so many times as long as its check took.
+const PAUSE_PER_CHECK: u32 = 4;
 /// The pause before a node is served again, while the upkeep replaces a damaged file.
 const MEND_PAUSE: Duration = Duration::from_millis(200);
 
@@ -119,6 +123,33 @@ fn rpc_error(error: LinkError) -> RPCError<Types> {
             RPCError::Network(NetworkError::new(&error))
         }
     }
+}
+
+/// The next answer on a stream of entries; `None` when all are answered and it has ended.
+///
+/// A request that gets no answer is an error. Only that has raft let go of its entries, and the log
+/// could not be purged for as long as one node hangs or refuses.
+async fn next_answer(
+    receiver: &mut FrameReceiver,
+    unanswered: &AtomicU64,
+) -> Result<Option<StreamAppendResult<Types>>, LinkError> {
+    let is_waiting = || unanswered.load(Ordering::Acquire) > 0;
+    let mut answer = std::pin::pin!(receiver.receive_value());
+    let answer = loop {
+        let was_waiting = is_waiting();
+        match timeout(ANSWER_WITHIN, &mut answer).await {
+            Ok(answer) => break answer?,
+            Err(_) if was_waiting => return Err(LinkError::Timeout),
+            Err(_) => {}
+        }
+    };
+
+    if answer.is_some() {
+        unanswered.fetch_sub(1, Ordering::AcqRel);
+    } else if is_waiting() {
+        return Err(LinkError::Timeout);
+    }
+    Ok(answer)
 }
 
 /// Whether a request is empty because the log could not be read for it.
@@ -199,12 +230,27 @@ impl Client {
     }
 
     async fn send_snapshot(&self, vote: RaftVote) -> Result<SnapshotResponse<Types>, LinkError> {
-        let (mut sender, mut receiver) = self
-            .links
-            .begin(node_id(self.target), ConnectionClass::Bulk, Service::Snapshot)
-            .await?;
+        let stream =
+            self.links.begin(node_id(self.target), ConnectionClass::Bulk, Service::Snapshot);
+        let stream = stream.await?;
         // Only now, so that the file is not read for each try to reach a dead node.
-        let mut file = self.open_snapshot().await?;
+        let began = clock::instant();
+        let file = self.open_snapshot().await?;
+        let checked_in = clock::instant() - began;
+
+        let sent = Self::send_file(stream, vote, file).await;
+        if sent.is_err() {
+            // A node that keeps refusing must not have this one read its snapshot all the time.
+            sleep(checked_in * PAUSE_PER_CHECK).await;
+        }
+        sent
+    }
+
+    async fn send_file(
+        (mut sender, mut receiver): (FrameSender, FrameReceiver),
+        vote: RaftVote,
+        mut file: File,
+    ) -> Result<SnapshotResponse<Types>, LinkError> {
         sender.send_value(&vote).await?;
         let mut piece = vec![0; PIECE_BYTES];
         loop {
@@ -265,12 +311,13 @@ impl RaftNetworkV2<Types> for Client {
 
             let mut input = stream::iter(heartbeat).chain(input);
             let log = self.heartbeats.is_none().then(|| self.condition.log.clone());
-            let has_met_damage = Arc::new(AtomicBool::new(false));
-            let met_damage = Arc::clone(&has_met_damage);
+            let unanswered = Arc::new(AtomicU64::new(0));
+            let sent = Arc::clone(&unanswered);
             let writer = tokio::spawn(async move {
                 while let Some(request) = input.next().await {
+                    sent.fetch_add(1, Ordering::AcqRel);
                     if log.as_ref().is_some_and(|log| is_held_up_by_damage(log, &request)) {
-                        met_damage.store(true, Ordering::Release);
+                        sleep(MEND_PAUSE).await;
                         break;
                     }
                     sender.send_value(&request).await?;
@@ -280,16 +327,10 @@ impl RaftNetworkV2<Types> for Client {
 
             let guard = AbortOnDrop(writer.abort_handle());
             let check = self.reversion_check();
-            let open = Some((receiver, guard, has_met_damage));
-            let answers = stream::unfold(open, async |open| {
-                let (mut receiver, guard, has_met_damage) = open?;
-                match receiver.receive_value().await {
-                    Ok(Some(answer)) => Some((Ok(answer), Some((receiver, guard, has_met_damage)))),
-                    // Only an error has raft let go of the entries, so that they can be purged.
-                    Ok(None) if has_met_damage.load(Ordering::Acquire) => {
-                        sleep(MEND_PAUSE).await;
-                        Some((Err(rpc_error(LinkError::Timeout)), None))
-                    }
+            let answers = stream::unfold(Some((receiver, guard, unanswered)), async |open| {
+                let (mut receiver, guard, unanswered) = open?;
+                match next_answer(&mut receiver, &unanswered).await {
+                    Ok(Some(answer)) => Some((Ok(answer), Some((receiver, guard, unanswered)))),
                     Ok(None) => None,
                     Err(error) => Some((Err(rpc_error(error)), None)),
                 }

@@ -23,9 +23,9 @@ use super::{
     types::{LogId, SnapshotMeta, StoredMembership, Types},
 };
 use crate::{
+    condition::cluster_id,
     error::error_chain,
     file::{remove_file_if_there, rename_durably, sync_dir, uncache},
-    integrity::cluster_id,
     level::{LevelRow, MARKER_PREFIX},
     member::Member,
     store::{RowTotals, Store, StoreError, TotalsCheck, row_file::FrameReader},
@@ -103,8 +103,10 @@ pub(crate) struct Snapshots {
     cluster_at_start: Option<ClusterId>,
     /// What the snapshot there is reaches to.
     kept: watch::Sender<Option<u64>>,
-    /// Held while the file is replaced.
+    /// The reactor reads it, so it is never held while the disk is used.
     current: Arc<Mutex<Current>>,
+    /// Held while the file is replaced or opened.
+    replacing: Arc<Mutex<()>>,
     /// Held while a snapshot is built.
     building: Arc<Mutex<()>>,
 }
@@ -162,7 +164,14 @@ impl Snapshots {
         let kept =
             watch::Sender::new(current.header.as_ref().and_then(|header| header.last).map(index));
         let current = Arc::new(Mutex::new(current));
-        Ok(Self { dir: dir.to_owned(), cluster_at_start, kept, current, building: Arc::default() })
+        Ok(Self {
+            dir: dir.to_owned(),
+            cluster_at_start,
+            kept,
+            current,
+            replacing: Arc::default(),
+            building: Arc::default(),
+        })
     }
 
     /// Changes with the snapshot there is.
@@ -210,12 +219,13 @@ impl Snapshots {
     /// There is none, or it is damaged, which [`Self::damage`] says from then on.
     pub(crate) fn open_verified(&self, cluster: Option<ClusterId>) -> io::Result<File> {
         let (file, header, number) = {
-            let current = self.current.lock();
-            if let Some(damage) = &current.damage {
-                return Err(io::Error::other(damage.clone()));
+            let _replacing = self.replacing.lock();
+            if let Some(damage) = self.damage() {
+                return Err(io::Error::other(damage));
             }
-            let header = current.header.clone().ok_or(io::ErrorKind::NotFound)?;
-            (File::open(self.path()), header, current.number)
+            let header = self.header().ok_or(io::ErrorKind::NotFound)?;
+            let number = self.current.lock().number;
+            (File::open(self.path()), header, number)
         };
 
         let damage = match file {
@@ -236,7 +246,7 @@ impl Snapshots {
     /// Makes a whole, synced file the current snapshot, unless a later one was installed while
     /// this one was built: the log is purged up to that one.
     pub(crate) fn keep(&self, from: &Path, header: &Header) -> io::Result<SnapshotFile> {
-        let mut current = self.current.lock();
+        let _replacing = self.replacing.lock();
         let path = self.path();
         if from != path {
             if header.last.map(index) < *self.kept.borrow() {
@@ -246,6 +256,7 @@ impl Snapshots {
             rename_durably(from, &path)?;
         }
 
+        let mut current = self.current.lock();
         let number = current.number + 1;
         *current = Current { header: Some(header.clone()), damage: None, number, ..*current };
         self.kept.send_replace(header.last.map(index));

@@ -29,7 +29,7 @@ use super::{
 };
 use crate::{
     Config, LinkConfig, Member, Role, Start, StateMachine, Unreadable,
-    integrity::{condition::NodeCondition, recovery::Recovery},
+    condition::{NodeCondition, recovery::Marker},
     level::{Incompatible, LevelOptions, LevelRow, LocalLevel, marked},
     log::{self, Log},
     log_time::ClusterClock,
@@ -71,7 +71,7 @@ impl StoreBuilder<Types, LogStore, MachineHost, TempDir> for RealStore {
         let transport = Arc::new(MemoryNetwork::default().connect(NodeId(0)).0);
         let path = dir.path().to_owned();
         let condition =
-            Arc::new(NodeCondition::new(path.clone(), log, transport.clone(), Recovery::Done));
+            Arc::new(NodeCondition::new(path.clone(), log, transport.clone(), Marker::Absent));
         let level = Arc::new(LocalLevel::new(LevelOptions::default(), path, transport));
         let surroundings = ApplierParts {
             store,

@@ -165,6 +165,14 @@ impl StoreError {
             if matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE)))
     }
 
+    /// The error of a copy that is being written, which says nothing about its original.
+    fn of_copy(self) -> Self {
+        match self {
+            Self::Io(error) | Self::Sled(sled::Error::Io(error)) => Self::Io(error),
+            other => Self::Io(io::Error::other(other)),
+        }
+    }
+
     /// Whether the stored rows are not as they were written.
     pub(crate) fn is_damage(&self) -> bool {
         match self {

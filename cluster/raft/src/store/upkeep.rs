@@ -4,7 +4,7 @@ use std::{fs, io, sync::Arc, time::Duration};
 
 use super::{
     Disk, Store, StoreError,
-    generation::{QUARANTINE_DIR, finish_generation, generation_path},
+    generation::{QUARANTINE_DIR, generation_path, set_current},
     rows::Rows,
 };
 use crate::file::remove_dir_if_there;
@@ -48,7 +48,7 @@ impl Store {
             self.note_damage_in(&old, error);
         })?;
         // If this fails, it is not known which generation the next start will open.
-        finish_generation(Some(&dir), next, &*new).inspect_err(|_| self.fail())?;
+        set_current(&dir, next).inspect_err(|_| self.fail())?;
 
         self.inner.tables.write().rows = new;
         // Exports in progress go on with the old rows, which no flush changes any more.

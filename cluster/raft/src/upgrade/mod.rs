@@ -22,10 +22,10 @@ use tokio::time::{sleep, timeout};
 use self::readiness::{Obstacle, Readiness};
 use crate::{
     clock,
+    condition::cluster_id,
     error::error_chain,
     file::{free_bytes, rename_durably},
     hello::{self, Hello},
-    integrity::cluster_id,
     level::{Incompatible, LevelRow, LocalLevel, set_hold},
     log_time::ClusterClock,
     membership::{self, ChangeError, MembershipManager},

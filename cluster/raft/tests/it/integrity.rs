@@ -148,6 +148,26 @@ async fn a_leader_answers_a_damaged_entry_or_snapshot_with_a_new_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_new_leader_whose_old_entries_are_damaged_still_commits() {
+    let site = Site::new();
+    let nodes = site.cluster(3).await;
+    let mut all = write(nodes[0].clone(), "x".repeat(900), 100).await;
+    agree(&[&nodes[0], &nodes[1], &nodes[2]]).await;
+
+    // A new leader looks for its followers from the middle of its log on.
+    let leader = nodes[0].leader(|leader| leader.is_some()).await.unwrap();
+    for id in (1..=3).filter(|id| *id != leader.0) {
+        (30_000..60_000).step_by(500).for_each(|at| flip(&first_segment(&site, id), at));
+    }
+    nodes[usize::from(leader.0) - 1].handle.drain().await.unwrap();
+
+    let later = write(nodes[0].clone(), "later".into(), 2).await;
+    assert!(!later.is_empty());
+    all.extend(later);
+    check(&agree(&[&nodes[0], &nodes[1], &nodes[2]]).await, &all);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_scrub_mends_what_only_a_rebuild_would_have_read() {
     let site = Site::new();
     let node = site.run(1, Start::Bootstrap).await;
@@ -251,6 +271,11 @@ async fn the_last_node_with_writes_that_an_old_majority_has_lost_keeps_them_and_
     let says_so =
         || matches!(first.handle.reason_to_stand_aside(), Some(DataFault::LostByCluster { .. }));
     until("the finding", says_so).await;
+    until("the marker", || site.path(1).join("recovering").exists()).await;
+    first.stop().await;
+
+    let first = site.run(1, Start::Bootstrap).await;
+    assert!(matches!(first.handle.reason_to_stand_aside(), Some(DataFault::LostByCluster { .. })));
     check(&first.list(), &lost);
     assert_eq!(write(third, "goes on".into(), 1).await.len(), 1);
 }

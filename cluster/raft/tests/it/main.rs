@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod harness;
+#[cfg(test)]
 mod integrity;
 #[cfg(test)]
 mod level;

@@ -11,6 +11,7 @@ use media_model::{
     unit::Seconds,
 };
 use media_sandbox::Workspace;
+use proto::error::ErrorCode;
 use tokio::{
     fs::{self, File},
     io::{AsyncSeekExt as _, AsyncWriteExt as _},
@@ -73,11 +74,17 @@ impl PieceWriter {
 
     /// Where this attempt's first piece goes. Pieces play in the order of their positions, and an
     /// attempt that died may have stored some after it last saved how much it had recorded.
-    async fn first_position(&self) -> Duration {
-        // Without the asset, storing the first piece reports why.
-        let Ok(asset) = self.library.record(&self.asset).await else { return self.begins };
+    async fn first_position(&self) -> Result<Duration, Fault> {
+        let asset = match self.library.record(&self.asset).await {
+            Ok(asset) => asset,
+            // Storing the first piece reports that.
+            Err(error) if error.code == ErrorCode::AssetNotFound => return Ok(self.begins),
+            Err(error) => return Err(error.into()),
+        };
+
         let last = asset.originals().filter_map(|piece| piece.file.at).last();
-        last.map_or(self.begins, |last| self.begins.max(last.duration() + Duration::from_millis(1)))
+        let after_last = last.map(|last| last.duration() + Duration::from_millis(1));
+        Ok(self.begins.max(after_last.unwrap_or_default()))
     }
 
     async fn write(
@@ -85,7 +92,7 @@ impl PieceWriter {
         mut steps: mpsc::Receiver<Step>,
         finished: mpsc::Sender<Piece>,
     ) -> Result<(), Fault> {
-        let mut at = self.first_position().await;
+        let mut at = self.first_position().await?;
         let mut open = None;
         while let Some(step) = steps.recv().await {
             let path = self.workspace.path(format!("{}.mp4", at.as_millis()));

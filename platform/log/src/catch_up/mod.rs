@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::{
     sync::watch,
-    time::{Instant, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout_at},
 };
 
 use crate::LogClient;
@@ -22,6 +22,10 @@ use crate::LogClient;
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 /// How long a reader waits before it is refused, as long as there is a leader.
 const REFUSE_AFTER: Duration = Duration::from_secs(4);
+/// For so long after a node has started or last seen a leader, its readers expect an election.
+const ELECTION_WITHIN: Duration = Duration::from_secs(5);
+/// How often such a reader looks for the new leader.
+const LOOK_FOR_LEADER_EVERY: Duration = Duration::from_millis(20);
 /// When a refused reader may ask again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// A node starts one round in this time on average, whoever asks: each makes the leader send a
@@ -88,17 +92,38 @@ impl LogClient {
         }
 
         let give_up_at = Instant::now() + patience;
+        self.wait_for_election().await;
+
         let mut round = None;
         while self.has_leader() && Instant::now() < give_up_at {
             let round = round.get_or_insert_with(|| {
                 let log = self.clone();
                 self.0.catch_ups.join(move || log.clone().run_round())
             });
-            if let Ok(outcome) = timeout(CATCH_UP_WITHIN, round.outcome()).await {
+            let look_again_at = give_up_at.min(Instant::now() + CATCH_UP_WITHIN);
+            if let Ok(outcome) = timeout_at(look_again_at, round.outcome()).await {
                 return outcome;
             }
         }
         self.why_not_current()
+    }
+
+    /// Ends at once if the node has a leader, or has long been without one.
+    async fn wait_for_election(&self) {
+        self.note_leader();
+        let seen_at = self.0.catch_ups.leader_seen_at.lock().unwrap_or(self.0.started_at);
+        let until = (seen_at + ELECTION_WITHIN).min(Instant::now() + CATCH_UP_WITHIN);
+        while !self.has_leader() && Instant::now() < until {
+            sleep(LOOK_FOR_LEADER_EVERY).await;
+        }
+    }
+
+    /// Remembers when the node last had a leader. The timers call it too, since readers may be
+    /// rare.
+    pub(crate) fn note_leader(&self) {
+        if self.has_leader() {
+            *self.0.catch_ups.leader_seen_at.lock() = Some(Instant::now());
+        }
     }
 
     async fn run_round(self) -> Freshness {
@@ -140,6 +165,7 @@ pub(crate) struct CatchUpRounds {
     /// The last round that succeeded found no other member. Before that, even a single node may
     /// have entries to apply.
     was_single_node: AtomicBool,
+    leader_seen_at: Mutex<Option<Instant>>,
 }
 
 #[derive(Default)]

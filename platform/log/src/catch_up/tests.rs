@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::atomic::AtomicU32};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, join_all};
 use proto::{id::NodeId, level::Level, store::View, time::LogTime};
-use tokio::time::sleep;
+use tokio::time::timeout;
 
 use super::*;
 use crate::{Dispatcher, Log, Replica};
@@ -149,6 +149,27 @@ async fn a_node_that_stays_behind_refuses_unless_it_loses_its_leader() {
         log.is_cut_off.store(true, Ordering::Relaxed);
     };
     assert_eq!(tokio::join!(client.catch_up_or_refuse(), cut_off).0, Ok(Freshness::NoLeader));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reader_waits_for_an_election_unless_the_leader_is_long_gone() {
+    let (log, client) = ScriptedLog::start(ROUND_TRIP);
+    let elect = async || {
+        sleep(CATCH_UP_WITHIN / 2).await;
+        log.is_cut_off.store(false, Ordering::Relaxed);
+    };
+
+    // Right after the start, after a time without readers, and long after the loss.
+    for (led_for, leaderless_for, freshness) in [
+        (Duration::ZERO, Duration::ZERO, Freshness::Current),
+        (Duration::from_mins(1), Duration::ZERO, Freshness::Current),
+        (Duration::ZERO, ELECTION_WITHIN * 2, Freshness::NoLeader),
+    ] {
+        sleep(led_for).await;
+        log.is_cut_off.store(true, Ordering::Relaxed);
+        sleep(leaderless_for).await;
+        assert_eq!(tokio::join!(client.try_catch_up(), elect()).0, freshness);
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -76,7 +76,13 @@ impl DiskRows {
         let reader = known.map(|sum| SegmentReader::start(&segments, &filter, sum)).transpose()?;
         totals.segments = match known {
             Some(sum) => sum,
-            None => read_segments(&segments.list(), &filter, || false)?.unwrap_or_default(),
+            None => {
+                let bytes = segments.stats().bytes;
+                if bytes > 0 {
+                    tracing::info!(bytes, "adding up the stored messages once before serving");
+                }
+                read_segments(&segments.list(), &filter, || false)?.unwrap_or_default()
+            }
         };
         if stated.is_some_and(|stated| stated != totals) {
             return Err(StoreError::WrongSum);
@@ -86,7 +92,7 @@ impl DiskRows {
 
     fn copy(&self, path: &Path, cache_bytes: u64) -> Result<Self, StoreError> {
         remove_dir_if_there(path)?;
-        let sled = SledRows::open(path, cache_bytes)?;
+        let sled = SledRows::open(path, cache_bytes).map_err(StoreError::of_copy)?;
         let copied = self.sled.copy_into(&sled)?;
         let stated = stated_totals(&self.sled)?;
         if stated.is_some_and(|stated| stated.sled != copied.sled) {
@@ -188,7 +194,9 @@ impl Rows for DiskRows {
     }
 
     fn copy_to(&self, path: &Path, cache_bytes: u64) -> Result<Arc<dyn Rows>, StoreError> {
-        Ok(Arc::new(self.copy(path, cache_bytes)?))
+        let copy = self.copy(path, cache_bytes)?;
+        copy.sync().map_err(StoreError::of_copy)?;
+        Ok(Arc::new(copy))
     }
 
     fn disk_bytes(&self) -> u64 {

@@ -129,14 +129,15 @@ impl SledRows {
                 rows.push((key.to_vec(), Some(value.to_vec())));
             }
             if rows.len() >= COPY_ROWS {
-                new.write(&as_changes(&std::mem::take(&mut rows)))?;
+                new.write(&as_changes(&std::mem::take(&mut rows))).map_err(StoreError::of_copy)?;
             }
             Ok(())
         })?;
-        new.write(&as_changes(&rows))?;
+        new.write(&as_changes(&rows)).map_err(StoreError::of_copy)?;
 
         let store_id = self.store_id()?;
-        guarded(|| new.segments.insert(STORE_ID, &store_id.to_be_bytes()))?;
+        guarded(|| new.segments.insert(STORE_ID, &store_id.to_be_bytes()))
+            .map_err(StoreError::of_copy)?;
         Ok(totals)
     }
 

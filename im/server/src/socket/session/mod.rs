@@ -22,7 +22,9 @@ use im_core::{
 };
 use platform_http::{Error, rate_limit::TokenBucket};
 
-use self::node_request::{NodeRequest, ResponseFuture, answering, asking, querying};
+use self::node_request::{
+    NodeRequest, ResponseFuture, answering, asking, final_on_full_disk, querying,
+};
 use super::{
     connect::Connected,
     frame_socket::{FrameSocket, Incoming},
@@ -406,12 +408,14 @@ impl ChatConnection {
                     .map(Some)
             }
             other => {
+                let is_send = matches!(other, Body::Send(_));
                 let NodeRequest { change, then, about } = asking(&self.chat, &self.mailbox, other)?;
                 let answer = match (change, then) {
                     (Some(change), then) => {
                         let options = ReviewOptions::default();
                         let pending = self.chat.start_reviewed(change, options).await?;
-                        answering(&self.chat, rid, pending, then, about)
+                        let answer = answering(&self.chat, rid, pending, then, about);
+                        if is_send { answer } else { final_on_full_disk(answer) }
                     }
                     (None, Some(query)) => querying(&self.chat, rid, query, about),
                     (None, None) => return Err(Error::Internal),

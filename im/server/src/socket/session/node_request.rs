@@ -7,7 +7,10 @@ use im_core::{
     wire::pb::{client_frame::Body, server_frame::Body as ServerBody},
 };
 use platform_http::Error;
-use proto::im::{Command, Query, command::Actor};
+use proto::{
+    error::ErrorCode,
+    im::{Command, Query, command::Actor},
+};
 
 use crate::chat::{Chat, Pending};
 
@@ -39,7 +42,7 @@ pub(super) fn asking(
     Ok(NodeRequest { change, then, about })
 }
 
-/// The answer to what was put into the node's queue. Requests of a session keep their order.
+/// The answer to what was put into the node's queue. Changes of a session keep their order.
 pub(super) fn answering(
     chat: &Chat,
     rid: u32,
@@ -72,6 +75,20 @@ pub(super) fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> Re
     Box::pin(async move { (rid, response(answer.await)) })
 }
 
+/// Takes the retry from a refusal for full disks. Clients repeat a request ahead of their later
+/// ones, which would hold up those that free space. Only messages wait apart, in an outbox.
+pub(super) fn final_on_full_disk(answer: ResponseFuture) -> ResponseFuture {
+    Box::pin(async move {
+        let (rid, mut body) = answer.await;
+        if let ServerBody::Error(error) = &mut body
+            && error.code == u32::from(ErrorCode::DiskFull.number())
+        {
+            error.retry_after_ms = None;
+        }
+        (rid, body)
+    })
+}
+
 fn response(result: Result<ServerBody, Error>) -> ServerBody {
     result.unwrap_or_else(|error| ServerBody::Error(output::error(&error)))
 }
@@ -95,4 +112,25 @@ async fn complete(
         }
     };
     Ok(chat.links.add_to(response.ok_or(Error::Internal)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+    use im_core::wire::pb;
+
+    use super::{ServerBody, final_on_full_disk};
+
+    #[test]
+    fn only_a_refusal_for_full_disks_loses_its_retry() {
+        let refusal = |code, retry_after_ms| {
+            ServerBody::Error(pb::Error { code, retry_after_ms, ..pb::Error::default() })
+        };
+
+        for (code, retry_after_ms) in [(5005, None), (5001, Some(10_000))] {
+            let answer = Box::pin(std::future::ready((7, refusal(code, Some(10_000)))));
+            let answered = final_on_full_disk(answer).now_or_never();
+            assert_eq!(answered, Some((7, refusal(code, retry_after_ms))));
+        }
+    }
 }

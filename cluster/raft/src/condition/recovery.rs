@@ -15,10 +15,12 @@ use crate::{
     log::{EntryId, Vote},
 };
 
-/// A node is recovering for as long as this file is in its folder.
+/// A node stands aside for as long as this file is in its folder.
 const MARKER_FILE: &str = "recovering";
 /// In the marker: the next start discards all that the node has.
 const DISCARD: &[u8] = b"discard\n";
+/// In the marker: the node has the last copy of some writes.
+const LOST_BY_CLUSTER: &[u8] = b"lost-by-cluster\n";
 
 /// How far a node may take part in raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,11 +65,22 @@ impl Floor {
 
         let is_witnessed = |voters: &Vec<NodeId>| {
             let answered = witnesses().filter(|(node, _)| voters.contains(node)).count();
-            !voters.contains(&me) || answered >= voters.len().div_ceil(2)
+            // Without itself among them, a majority must confirm that: the answer may be old.
+            if voters.contains(&me) {
+                answered * 2 >= voters.len()
+            } else {
+                answered * 2 > voters.len()
+            }
         };
-        let is_enough = !newest.voters.is_empty() && newest.voters.iter().all(is_witnessed);
-        let vote = witnesses().map(|(_, answer)| answer.vote).max()?;
-        is_enough.then_some(Self { vote, last: newest.last })
+        if newest.voters.is_empty() || !newest.voters.iter().all(is_witnessed) {
+            return None;
+        }
+
+        // A learner may have an entry that no candidate has.
+        let is_voter = |node: &NodeId| newest.voters.iter().any(|voters| voters.contains(node));
+        let of_voters = || witnesses().filter(|(node, _)| is_voter(node)).map(|(_, answer)| answer);
+        let vote = of_voters().map(|answer| answer.vote).max()?;
+        Some(Self { vote, last: of_voters().map(|answer| answer.last).max()? })
     }
 
     pub(crate) fn is_reached_by(self, vote: Option<Vote>, applied: Option<EntryId>) -> bool {
@@ -82,12 +95,15 @@ pub(crate) enum Marker {
     Recovering,
     /// The rows are wrong, and so may be what they were made of.
     Discard,
+    /// No leader may overwrite what this node has, also by a snapshot after a restart.
+    LostByCluster,
 }
 
 impl Marker {
     pub(crate) fn read(dir: &Path) -> io::Result<Self> {
         match fs::read(dir.join(MARKER_FILE)) {
             Ok(text) if text == DISCARD => Ok(Self::Discard),
+            Ok(text) if text == LOST_BY_CLUSTER => Ok(Self::LostByCluster),
             Ok(_) => Ok(Self::Recovering),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::Absent),
             Err(error) => Err(error),
@@ -100,6 +116,7 @@ impl Marker {
             Self::Absent => remove_file_if_there(&path).and_then(|()| sync_dir(dir)),
             Self::Recovering => write_durably(&path, &[]),
             Self::Discard => write_durably(&path, DISCARD),
+            Self::LostByCluster => write_durably(&path, LOST_BY_CLUSTER),
         }
     }
 }
@@ -147,7 +164,8 @@ mod tests {
             (&[&[1, 2, 3, 4, 5]], &[2, 3], &[], false),
             (&[&[1, 2, 3, 4, 5]], &[2, 3, 4], &[], true),
             (&[&[1, 2, 3], &[1, 2, 4]], &[2, 3], &[], false),
-            (&[&[2, 3, 4]], &[2], &[], true),
+            (&[&[2, 3, 4]], &[2], &[], false),
+            (&[&[2, 3, 4]], &[2, 3], &[], true),
             (&[], &[2, 3], &[], false),
         ] {
             let found = floor(voters, answering, recovering);
@@ -157,7 +175,8 @@ mod tests {
 
     #[test]
     fn a_node_that_catches_up_helps_no_old_leader_and_no_short_log_to_a_majority() {
-        let floor = floor(&[&[1, 2, 3]], &[2, 3], &[]).unwrap();
+        // Node 4 is a learner.
+        let floor = floor(&[&[1, 2, 3]], &[2, 3, 4], &[]).unwrap();
         let recovery = Recovery::CatchesUp(floor);
         assert!(!recovery.admits_leader(Vote { committed: true, ..vote(2) }));
         assert!(recovery.admits_leader(Vote { committed: true, ..vote(3) }));

@@ -1,4 +1,15 @@
 //! What is wrong with this node now, and what raft may therefore let it do.
+//!
+//! Codemap: `fault` what can be wrong, in words; `cluster_id` whose data it is; `recovery` a node
+//! that has lost its log; `sums` the comparison of rows; `room` free space; `checkup` what nodes
+//! tell each other. The checks that fill it in are in [`crate::integrity`].
+
+pub(crate) mod checkup;
+pub(crate) mod cluster_id;
+pub(crate) mod fault;
+pub(crate) mod recovery;
+pub(crate) mod room;
+pub(crate) mod sums;
 
 use std::{
     collections::VecDeque,
@@ -13,14 +24,13 @@ use std::{
 
 use mesh::Transport;
 use parking_lot::Mutex;
-use proto::cluster::ClusterId;
+use proto::cluster::{ClusterId, ClusterIdentity};
 use tokio::{sync::Notify, time::Instant};
 
-use super::{
-    cluster_id,
-    disk::DiskRoom,
+use self::{
     fault::DataFault,
-    recovery::Recovery,
+    recovery::{Marker, Recovery},
+    room::DiskRoom,
     sums::{RecentSums, SumAt},
 };
 use crate::{
@@ -47,18 +57,20 @@ pub(crate) struct NodeCondition {
     pub(crate) upkeep_wanted: Notify,
     /// Outside the lock, because every new message asks.
     is_out_of_space: AtomicBool,
-    pub(super) state: Mutex<Findings>,
+    pub(crate) state: Mutex<Findings>,
 }
 
-pub(super) struct Findings {
+pub(crate) struct Findings {
     past: VecDeque<(Instant, DataFault)>,
     /// What the last upkeep could not mend.
-    pub(super) unmended: Vec<DataFault>,
-    pub(super) recovery: Recovery,
-    lost_by_cluster: Option<DataFault>,
-    pub(super) rows_differ: Option<DataFault>,
-    pub(super) sums: RecentSums,
-    pub(super) room: Option<DiskRoom>,
+    pub(crate) unmended: Vec<DataFault>,
+    pub(crate) recovery: Recovery,
+    pub(crate) lost_by_cluster: Option<DataFault>,
+    /// As in the visible rows. It is kept here, so that asking for it needs no disk.
+    pub(crate) identity: Option<ClusterIdentity>,
+    pub(crate) rows_differ: Option<DataFault>,
+    pub(crate) sums: RecentSums,
+    pub(crate) room: Option<DiskRoom>,
     probed_at: Option<Instant>,
 }
 
@@ -67,13 +79,20 @@ impl NodeCondition {
         dir: PathBuf,
         log: Log,
         transport: Arc<dyn Transport>,
-        recovery: Recovery,
+        marker: Marker,
     ) -> Self {
+        let recovery = match marker {
+            Marker::Absent | Marker::LostByCluster => Recovery::Done,
+            Marker::Recovering | Marker::Discard => Recovery::AsksWitnesses,
+        };
+        let committed = log.committed().map_or(0, |id| id.index);
         let findings = Findings {
             past: VecDeque::new(),
             unmended: Vec::new(),
             recovery,
-            lost_by_cluster: None,
+            lost_by_cluster: (marker == Marker::LostByCluster)
+                .then_some(DataFault::LostByCluster { committed }),
+            identity: None,
             rows_differ: None,
             sums: RecentSums::default(),
             room: None,
@@ -92,9 +111,11 @@ impl NodeCondition {
 
     /// Has the folder, the log and the links say whose they are. It may block.
     pub(crate) fn claim(&self, cluster: ClusterId) -> io::Result<()> {
-        self.log.claim(cluster)?;
+        if self.log.cluster().is_none() {
+            cluster_id::write_file(&self.dir, cluster)?;
+        }
         self.transport.require_cluster(cluster);
-        cluster_id::write_file(&self.dir, cluster).map(drop)
+        self.log.claim(cluster)
     }
 
     pub(crate) fn on_applied(&self, sum: SumAt) {
@@ -130,6 +151,11 @@ impl NodeCondition {
         vote: Vote,
         mut entries: impl Iterator<Item = EntryId>,
     ) -> bool {
+        // Its answers would never come, and the leader could not purge the entries that wait.
+        if self.hung_disk().is_some() {
+            return false;
+        }
+
         let (own_vote, committed) = (self.log.vote(), self.log.committed());
         let mut state = self.state.lock();
         if state.lost_by_cluster.is_some() || !state.recovery.admits_leader(vote) {
@@ -153,7 +179,7 @@ impl NodeCondition {
         self.is_out_of_space.load(Ordering::Relaxed)
     }
 
-    pub(super) fn set_out_of_space(&self, is_out: bool) {
+    pub(crate) fn set_out_of_space(&self, is_out: bool) {
         match (self.is_out_of_space.swap(is_out, Ordering::Relaxed), is_out) {
             (false, true) => tracing::error!("the disks are full; new messages are refused"),
             (true, false) => tracing::info!("the disks have room; new messages are taken again"),
@@ -161,7 +187,7 @@ impl NodeCondition {
         }
     }
 
-    pub(super) fn hung_disk(&self) -> Option<DataFault> {
+    pub(crate) fn hung_disk(&self) -> Option<DataFault> {
         let stalled_for = self.log.stalled_for();
         (stalled_for >= HUNG_AFTER)
             .then_some(DataFault::DiskHangs { seconds: stalled_for.as_secs() })

@@ -1,0 +1,81 @@
+//! The room on a node's disk.
+
+use std::{io, path::Path};
+
+use crate::{
+    file::disk_space,
+    store::{RowTotals, Store},
+};
+
+/// What stays free for the log, and for the flushes of deletions. On a small disk it is a tenth.
+const SPARE_BYTES_MAX: u64 = 256 << 20;
+
+/// The free space on a node's disk, and what it should be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DiskRoom {
+    pub(crate) free_bytes: u64,
+    /// Space is won by writing a new snapshot or segment before the old one goes. So a node that
+    /// has no room for a copy of its rows could never get any back.
+    pub(crate) needed_bytes: u64,
+    spare_bytes: u64,
+}
+
+impl DiskRoom {
+    pub(crate) fn measure(dir: &Path, store: &Store) -> io::Result<Self> {
+        let (free_bytes, size_bytes) = disk_space(dir)?;
+        Ok(Self::of(
+            free_bytes,
+            size_bytes,
+            largest_copy(store.totals()),
+            store.table_bytes() as u64,
+        ))
+    }
+
+    fn of(free_bytes: u64, size_bytes: u64, row_bytes: u64, unflushed_bytes: u64) -> Self {
+        let spare_bytes = SPARE_BYTES_MAX.min(size_bytes / 10);
+        let needed_bytes = spare_bytes + copy_bytes(row_bytes) + unflushed_bytes;
+        Self { free_bytes, needed_bytes, spare_bytes }
+    }
+
+    pub(crate) const fn is_short(self) -> bool {
+        self.free_bytes < self.needed_bytes
+    }
+
+    /// Whether rows of this size can be written once more, and the log go on meanwhile.
+    pub(crate) const fn fits_copy_of(self, row_bytes: u64) -> bool {
+        self.free_bytes >= copy_bytes(row_bytes) + self.spare_bytes / 4
+    }
+}
+
+/// The rows of the largest file that upkeep writes: a snapshot, or a new one for sled.
+fn largest_copy(totals: RowTotals) -> u64 {
+    totals.bytes().max(sled_file_bytes(totals))
+}
+
+/// sled's file is about twice its rows.
+pub(crate) const fn sled_file_bytes(totals: RowTotals) -> u64 {
+    totals.sled.bytes.saturating_mul(2)
+}
+
+/// A file of rows also has their lengths.
+const fn copy_bytes(row_bytes: u64) -> u64 {
+    row_bytes + row_bytes / 8
+}
+
+#[cfg(test)]
+mod tests {
+    use super::DiskRoom;
+
+    const MIB: u64 = 1 << 20;
+
+    #[test]
+    fn a_disk_is_short_of_space_while_a_snapshot_still_fits() {
+        for (size, rows) in [(120 * MIB, 16 * MIB), (100_000 * MIB, 30_000 * MIB)] {
+            let needed = DiskRoom::of(0, size, rows, 0).needed_bytes;
+            assert!(!DiskRoom::of(needed, size, rows, 0).is_short());
+            let room = DiskRoom::of(needed - 1, size, rows, 0);
+            assert!(room.is_short() && room.fits_copy_of(rows));
+            assert!(!DiskRoom::of(rows, size, rows, 0).fits_copy_of(rows));
+        }
+    }
+}
