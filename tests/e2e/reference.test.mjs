@@ -117,6 +117,7 @@ const SAMPLES = {
   "rtc.bind": '"127.0.0.1"',
   "rtc.ice_servers.urls": '["stun:stun.example.org"]',
   "tls.bind": '"127.0.0.1"',
+  "cluster.dead_voter_after_s": "600",
   "live.rtmps_port": "0",
   "callbacks.before.url": '"https://backend.example.org"',
   "callbacks.before.kinds": '["message"]',

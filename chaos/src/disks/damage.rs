@@ -57,7 +57,9 @@ impl Damage {
 
             let others = sources.get(&kind).map(Vec::as_slice).unwrap_or_default();
             let namesake = others.iter().find(|other| other.file_name() == path.file_name());
-            let source = namesake.or_else(|| rng.pick(others));
+            // A file that never changes is swapped for another of its kind.
+            let differs = |other: &&PathBuf| fs::read(other).is_ok_and(|bytes| bytes != sound);
+            let source = namesake.filter(differs).or_else(|| others.iter().find(differs));
             if self.change(&path, &sound, source, rng)? {
                 return Ok(DamagedFile {
                     kind,
@@ -95,9 +97,6 @@ impl Damage {
             (Self::Deleted, _) => fs::remove_file(path)?,
             (Self::OlderCopy | Self::OtherCluster, Some(source)) => {
                 let other = fs::read(source)?;
-                if other == sound {
-                    return Ok(false);
-                }
                 // Whoever puts a copy back makes a new file, and that keeps its empty end empty.
                 fs::remove_file(path)?;
                 fs::write(path, other.get(..written_length(&other)).unwrap_or_default())?;

@@ -40,6 +40,8 @@ enum Owner {
 pub enum Ending {
     /// Every answer was right, and the damage is gone or was harmless.
     Mended,
+    /// Every answer was right, and the damage stays in a file that is known to have no checksum.
+    Unnoticed,
     /// Every answer was right, and the status names the damage.
     Reported,
     /// The node or the restore refused, and named the file and a remedy.

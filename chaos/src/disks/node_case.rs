@@ -19,6 +19,16 @@ const RESTARTS_MAX: usize = 2;
 /// By then a log at rest has noted how far it is committed.
 const COMMIT_NOTED_AFTER: Duration = Duration::from_millis(1_500);
 
+/// Files that have no checksum, since no answer to a user and no recovery depends on them.
+const UNCHECKED_KINDS: [&str; 3] = [
+    // Only a node that has not joined yet reads it.
+    "cluster/identity/attempt",
+    // tantivy's list of the files that it may delete.
+    "cluster/search/.managed.json",
+    // The console's charts of the last day.
+    "figures.jsonl",
+];
+
 /// The node with the damage, and what surrounds it.
 struct Case<'a> {
     victim: &'a mut Process,
@@ -130,9 +140,15 @@ impl Case<'_> {
         let (_, health) = self.victim.ask(Method::GET, "/v1/health", None).await?;
         let health = health.to_string();
         let is_reported = self.file.is_named_in(&health) || health.contains("objectsLost");
-        let is_left = self.file.is_unchanged() || self.content.check_files(self.victim).await? > 0;
+        let is_unnoticed = self.file.is_unchanged() && UNCHECKED_KINDS.contains(&&*self.file.kind);
+        let is_left = self.file.is_unchanged() && !is_unnoticed;
+        let is_left = is_left || self.content.check_files(self.victim).await? > 0;
         if is_left {
-            ensure!(is_reported, "a clean status over damage; the scrub said: {}", scrub.text);
+            ensure!(
+                is_reported,
+                "a clean status over damage: {}",
+                scrub.text.lines().last().unwrap_or_default()
+            );
             return Ok(Ending::Reported);
         }
 
@@ -145,7 +161,7 @@ impl Case<'_> {
         self.victim.start(&[])?;
         self.restarts = 0;
         if self.answers_rightly().await? {
-            return Ok(Ending::Mended);
+            return Ok(if is_unnoticed { Ending::Unnoticed } else { Ending::Mended });
         }
         ensure!(is_reported, "refused after a clean status: {}", self.victim.error());
         Ok(Ending::Refused)
@@ -196,10 +212,11 @@ impl Case<'_> {
         spare.expect_ready().await.context("a new node")?;
         self.content.check_rows(spare).await.context("a new node")?;
 
-        // Copies of files must not depend on a node that is about to go.
+        // It may have got a vote, so it must run until it is removed.
         let (id, _) = spare.leadership().await?;
         let id = id.unwrap_or_default().to_string();
+        self.victim.expect(&["cluster", "remove", "--node", &id]).await?;
         spare.kill().await;
-        self.victim.expect(&["cluster", "remove", "--force", "--node", &id]).await
+        Ok(())
     }
 }

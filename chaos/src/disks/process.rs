@@ -260,11 +260,11 @@ pub(super) async fn until(what: &str, is_so: impl AsyncFn() -> Result<bool>) -> 
     waited.await.with_context(|| format!("gave up waiting until {what}"))?
 }
 
-/// The first of some free ports, below those that the kernel gives out.
+/// The first of some free ports, below those of the kernel and the tests' harness.
 fn free_ports() -> Result<(u16, TcpListener)> {
     let mut rng = Rng::new(std::process::id().into());
     for _ in 0..500 {
-        let first = 26_000 + u16::try_from(rng.below(300))? * PORTS;
+        let first = 14_000 + u16::try_from(rng.below(300))? * PORTS;
         let Ok(claim) = TcpListener::bind(("127.0.0.1", first + PORTS - 1)) else { continue };
         let is_free = |port| {
             TcpListener::bind(("127.0.0.1", port)).is_ok()

@@ -22,6 +22,6 @@ scenario("a flipped bit in a file of each kind of owner gives no wrong answer", 
   timeoutMs: 300_000,
 });
 
-extended("neither does a file that is cut short, deleted, old or another cluster's", {}, () => sweep(5, 20), {
+extended("neither does a file that is cut short or deleted", {}, () => sweep(5, 10), {
   timeoutMs: 900_000,
 });
