@@ -192,14 +192,6 @@ groups:
         annotations:
           summary: "A stored copy on {{ $labels.instance }} had a wrong checksum. Check its disk."
 
-      # For nightly backups. A cluster that never had one reports 0, and raises no alert.
-      - alert: StoaBackupOld
-        expr: time() - max by (job) (stoa_backup_last_success_timestamp_seconds > 0) > 36 * 3600
-        labels: {severity: warning}
-        annotations:
-          summary: "The last whole backup was stored {{ $value | humanizeDuration }} ago. See why stoa backup fails."
-          runbook: "docs/operating/on-call.md#stored-files-and-backups"
-
       - alert: StoaSmsBudgetHalfSpent
         expr: stoa_sms_budget_spent_ratio >= 0.5
         labels: {severity: warning}
@@ -247,3 +239,11 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "New features have waited for 14 days. stoa cluster status says why."
+
+      # For nightly backups. A cluster that never had one reports 0, and raises no alert.
+      - alert: StoaBackupOld
+        expr: time() - max by (job) (stoa_backup_last_success_timestamp_seconds > 0) > 36 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last whole backup was stored {{ $value | humanizeDuration }} ago. See why stoa backup fails."
+          runbook: "docs/operating/on-call.md#stored-files-and-backups"

@@ -52,7 +52,7 @@ scenario("every alert fires in a rule test, and reads metrics of the manual", {}
   await promtool("test", "rules", ...files);
   const [alerts, ...tests] = await Promise.all(["alerts.yml", ...files].map((file) => read(`deploy/prometheus/${file}`)));
   const manual = await read("docs/reference/metrics.md");
-  assert.deepEqual(tests.join("").match(/(?<=alertname=")\w+/g), alerts.match(/(?<=alert: )\w+/g));
+  assert.deepEqual([...new Set(tests.join("").match(/(?<=alertname=")\w+/g))], alerts.match(/(?<=alert: )\w+/g));
   for (const name of alerts.match(/(stoa|process)_\w+/g)) assert.ok(new RegExp(`\`${name.replace("_bucket", "")}\\b`).test(manual), name);
 });
 
