@@ -91,7 +91,7 @@ pub trait Transport: Send + Sync + 'static {
     /// Refuses nodes that have the data of another cluster from now on.
     fn require_cluster(&self, _cluster: ClusterId) {}
 
-    /// The clones and strangers that were refused in the last seconds.
+    /// The clones and foreign nodes that were refused in the last seconds.
     fn conflicts(&self) -> Vec<LinkConflict> {
         Vec::new()
     }

@@ -97,7 +97,7 @@ impl Damage {
             (Self::Deleted, _) => fs::remove_file(path)?,
             (Self::OlderCopy | Self::OtherCluster, Some(source)) => {
                 let other = fs::read(source)?;
-                // Whoever puts a copy back makes a new file, and that keeps its empty end empty.
+                // A copy that is put back is a new file. Its empty end stays sparse.
                 fs::remove_file(path)?;
                 fs::write(path, other.get(..written_length(&other)).unwrap_or_default())?;
                 OpenOptions::new().write(true).open(path)?.set_len(other.len() as u64)?;

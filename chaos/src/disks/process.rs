@@ -219,7 +219,7 @@ impl Process {
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
         command.args(words).arg("--config").arg(&self.config);
-        // The settings of whoever runs the sweep are not the node's.
+        // The sweep's own environment must not configure the node.
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.stdin(Stdio::null()).kill_on_drop(true);
         command

@@ -52,7 +52,7 @@ impl IndexFiles {
         Ok(Self { index, hasher, complete_before })
     }
 
-    /// Reads the folder anew, which should have so many messages. The open index would not notice
+    /// Reads the folder again, which should have so many messages. The open index would not notice
     /// that a file which it has mapped is gone.
     pub(crate) fn verify(&self, dir: &Path, messages: u64) -> tantivy::Result<()> {
         let index = tantivy::Index::open_in_dir(dir)?;

@@ -135,7 +135,7 @@ fn parse_s3(url: &str, variable: impl Fn(&str) -> Option<String>) -> anyhow::Res
     let first_of = |names: &[&str]| names.iter().find_map(|name| variable(name));
     let endpoint = first_of(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINT"]);
     let region = first_of(&["AWS_REGION", "AWS_DEFAULT_REGION"]);
-    // A guess could send the backup to a stranger's bucket of that name.
+    // A guess could send the backup to another owner's bucket of that name.
     ensure!(
         endpoint.is_some() || region.is_some(),
         "nothing says which store has {url}: set AWS_ENDPOINT_URL, or AWS_REGION for Amazon's"

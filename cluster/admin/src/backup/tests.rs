@@ -126,8 +126,8 @@ async fn a_file_is_zstd_within_age_and_opens_only_with_its_key() {
     zstd::Decoder::new(&compressed.unwrap()[..]).unwrap().read_to_string(&mut text).unwrap();
     assert_eq!(text, "secret talk");
 
-    let stranger = x25519::Identity::generate().to_string();
-    let identities = Identities::parse(stranger.expose_secret()).unwrap();
+    let wrong_key = x25519::Identity::generate().to_string();
+    let identities = Identities::parse(wrong_key.expose_secret()).unwrap();
     let encoding = vault.encoder.encoding().clone();
     let reader = Reader { location: vault.location.clone(), encoding, identities };
     let (reading, _) = reader.read(&key, Vec::new()).await.unwrap().unwrap();

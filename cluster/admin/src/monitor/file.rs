@@ -64,7 +64,7 @@ impl FiguresFile {
         written
     }
 
-    /// Reads the file, and writes it anew from `all`: a wrong digit would not show.
+    /// Reads the file, and rewrites it from `all`: a wrong digit would not show.
     pub(super) fn scrub(&mut self, all: &[Sample]) -> io::Result<ScrubReport> {
         let text = fs::read(&self.path).ok();
         let is_sample = |line: &[u8]| serde_json::from_slice::<Sample>(line).is_ok();

@@ -58,7 +58,7 @@ pub enum DataFault {
         /// So many voters are full that new messages are refused.
         is_refusing: bool,
     },
-    /// A clone or a stranger is on the links.
+    /// A clone or a node of another cluster is on the links.
     Link(LinkConflict),
 }
 

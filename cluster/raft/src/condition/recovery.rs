@@ -29,7 +29,7 @@ pub(crate) enum Recovery {
     Done,
     /// Not at all.
     AsksWitnesses,
-    /// It starts no election, and refuses whoever is below the floor.
+    /// It starts no election, and refuses leaders and candidates below the floor.
     CatchesUp(Floor),
 }
 

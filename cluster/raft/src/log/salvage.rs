@@ -159,7 +159,7 @@ pub(crate) fn write_replacement(
     Salvage { vote, cluster, tail }: Salvage,
 ) -> io::Result<()> {
     let tail = tail.unwrap_or_default();
-    // Whoever has an entry has accepted its leader.
+    // A node that has an entry has accepted its leader.
     let last = tail.last().map(|entry| entry.id).or(base);
     let accepted = last.map(|last| Vote { term: last.term, node: last.node, committed: true });
     let head = Head { vote: vote.max(accepted), committed: base, purged: base, last: base };

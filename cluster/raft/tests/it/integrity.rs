@@ -82,9 +82,9 @@ async fn a_single_node_mends_damage_among_the_entries_that_it_has_applied() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_node_refuses_a_log_that_is_missing_old_or_foreign_until_its_loss_is_accepted() {
     let (site, other) = (Site::new(), Site::new());
-    let stranger = other.run(1, Start::Bootstrap).await;
-    write(stranger.clone(), "other".into(), 30).await;
-    stranger.stop().await;
+    let foreign = other.run(1, Start::Bootstrap).await;
+    write(foreign.clone(), "other".into(), 30).await;
+    foreign.stop().await;
 
     let (log, old) = (site.path(1).join("log"), site.dir.path().join("old"));
     site.run(1, Start::Bootstrap).await.stop().await;

@@ -28,7 +28,7 @@ const ELECTION_WITHIN: Duration = Duration::from_secs(5);
 const LOOK_FOR_LEADER_EVERY: Duration = Duration::from_millis(20);
 /// When a refused reader may ask again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// A node starts one round in this time on average, whoever asks: each makes the leader send a
+/// A node starts one round in this time on average, for all readers: each makes the leader send a
 /// heartbeat to every member.
 const ROUND_EVERY: Duration = Duration::from_millis(2);
 /// Rounds that need not wait for [`ROUND_EVERY`] after a quiet time.

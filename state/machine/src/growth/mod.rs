@@ -6,7 +6,7 @@
 //! - signing in, calls, streams and the cluster's own work, whose rows are few or end by
 //!   themselves;
 //! - the steps of work that was accepted before, such as the end of an upload, since refusing them
-//!   would lose it. A new asset or task is no such step, whoever asks for it.
+//!   would lose it. A new asset or task is no such step, even if the node asks for it.
 //!
 //! The matches here have no wildcard, so that a new command does not compile until it is judged.
 

@@ -138,7 +138,7 @@ async fn relocate(
     let target =
         peers::copy(volume, &mut targets, &object.id, &object.parts, Urgency::Repair).await?;
 
-    // The copy may have taken long. With another row, or a target that leaves, it is planned anew.
+    // The copy may have taken long. With another row, or a target that leaves, it is replanned.
     let is_unchanged = volume.record(&object.id).await == Ok(Record::Stored(object.clone()));
     if is_unchanged && volume.view().stays(target) {
         submit_copied(volume, &object.id, target, vec![view.own]).await?;
