@@ -49,6 +49,11 @@ pub async fn scrub(target: &Client) -> anyhow::Result<()> {
     for node in &status.nodes {
         let has_checked = nodes.contains(&node.node) && node.report.is_some();
         ensure!(has_checked, "node {} did not answer, so its copies are not checked", node.node);
+        ensure!(
+            node.report.as_ref().is_some_and(|report| !report.scrub_interrupted),
+            "node {} has not checked all its copies; `stoa cluster status` shows what ails it",
+            node.node
+        );
     }
     ensure!(status.warnings().is_empty(), "the store is not whole");
     Ok(())

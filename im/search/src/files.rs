@@ -1,6 +1,10 @@
 //! The index's folder: opening, commits and merges. No work outlasts a call.
 
-use std::{fs, io, path::Path, sync::Arc};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use proto::time::LogTime;
 use tantivy::{
@@ -11,6 +15,7 @@ use tantivy::{
 };
 
 use crate::{
+    fingerprints::Fingerprints,
     new_segment::{self, EmptyDocument},
     schema::{self, IdHasher},
     snapshot::Snapshot,
@@ -27,7 +32,9 @@ const MERGE_MESSAGES_MAX: usize = 64_000;
 const SMALL_SEGMENT_MESSAGES: u32 = 500;
 
 pub(crate) struct IndexFiles {
+    dir: PathBuf,
     index: tantivy::Index,
+    fingerprints: Fingerprints,
     pub(crate) hasher: IdHasher,
     /// The files have every change that is earlier.
     pub(crate) complete_before: LogTime,
@@ -48,15 +55,19 @@ impl IndexFiles {
         };
         let (hasher, complete_before) =
             parse_label(&label).ok_or_else(|| io::Error::other("it has another format"))?;
-        check_segments(&index)?;
-        Ok(Self { index, hasher, complete_before })
+
+        let mut fingerprints = Fingerprints::load(dir)?;
+        check_segments(dir, &index, &fingerprints)?;
+        fingerprints.record(dir, segment_files(dir, &index)?)?;
+        Ok(Self { dir: dir.to_owned(), index, fingerprints, hasher, complete_before })
     }
 
     /// Reads the folder again, which should have so many messages. The open index would not notice
     /// that a file which it has mapped is gone.
-    pub(crate) fn verify(&self, dir: &Path, messages: u64) -> tantivy::Result<()> {
-        let index = tantivy::Index::open_in_dir(dir)?;
-        check_segments(&index)?;
+    pub(crate) fn verify(&self, messages: u64) -> tantivy::Result<()> {
+        let index = tantivy::Index::open_in_dir(&self.dir)?;
+        check_segments(&self.dir, &index, &self.fingerprints)?;
+        self.fingerprints.check_list(&self.dir)?;
 
         // The list of segments has no checksum. Before the first commit it has no label either.
         let found = index.load_metas()?.payload;
@@ -75,7 +86,8 @@ impl IndexFiles {
         let settings =
             IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
         let index = tantivy::Index::create(MmapDirectory::open(dir)?, schema::schema(), settings)?;
-        Ok(Self { index, hasher, complete_before: LogTime(0) })
+        let fingerprints = Fingerprints::default();
+        Ok(Self { dir: dir.to_owned(), index, fingerprints, hasher, complete_before: LogTime(0) })
     }
 
     pub(crate) fn snapshot(&self) -> tantivy::Result<Snapshot> {
@@ -111,7 +123,7 @@ impl IndexFiles {
         for merge in merges {
             writer.merge(&merge.0).wait()?;
         }
-        close(writer)
+        self.close(writer)
     }
 
     /// The segments that still have the terms of removed documents.
@@ -121,12 +133,12 @@ impl IndexFiles {
     }
 
     /// Writes a segment again without its removed documents, unless a merge has done so.
-    pub(crate) fn erase(&self, segment: SegmentId) -> tantivy::Result<()> {
+    pub(crate) fn erase(&mut self, segment: SegmentId) -> tantivy::Result<()> {
         let mut writer = self.writer()?;
         if self.segments_to_erase()?.contains(&segment) {
             writer.merge(&[segment]).wait()?;
         }
-        close(writer)
+        self.close(writer)
     }
 
     fn segments(&self) -> tantivy::Result<Vec<SegmentMeta>> {
@@ -140,22 +152,43 @@ impl IndexFiles {
         writer.set_merge_policy(Box::new(NoMergePolicy));
         Ok(writer)
     }
-}
 
-fn check_segments(index: &tantivy::Index) -> tantivy::Result<()> {
-    match index.validate_checksum()?.into_iter().min() {
-        Some(file) => Err(io::Error::other(format!("{} is damaged", file.display())).into()),
-        None => Ok(()),
+    /// Deletes the files that the last commit does not name, and records those that it does.
+    fn close(&mut self, writer: IndexWriter<EmptyDocument>) -> tantivy::Result<()> {
+        let collected = writer.garbage_collect_files().wait()?;
+        if let Some(file) = collected.failed_to_delete_files.first() {
+            return Err(io::Error::other(format!("{} cannot be deleted", file.display())).into());
+        }
+        writer.wait_merging_threads()?;
+        Ok(self.fingerprints.record(&self.dir, segment_files(&self.dir, &self.index)?)?)
     }
 }
 
-/// Deletes the files that the last commit does not name.
-fn close(writer: IndexWriter<EmptyDocument>) -> tantivy::Result<()> {
-    let collected = writer.garbage_collect_files().wait()?;
-    if let Some(file) = collected.failed_to_delete_files.first() {
-        return Err(io::Error::other(format!("{} cannot be deleted", file.display())).into());
+/// The names of the files that the last commit uses.
+fn segment_files(dir: &Path, index: &tantivy::Index) -> tantivy::Result<Vec<String>> {
+    // tantivy lists every file that a segment might have.
+    let possible = index.load_metas()?.list_segment_files().into_iter();
+    let present = possible.filter(|name| dir.join(name).exists());
+    Ok(present.map(|name| name.to_string_lossy().into_owned()).collect())
+}
+
+fn check_segments(
+    dir: &Path,
+    index: &tantivy::Index,
+    fingerprints: &Fingerprints,
+) -> tantivy::Result<()> {
+    let names = segment_files(dir, index)?;
+    // tantivy neither checks nor deletes a file that its list lacks, so removed text would stay.
+    let managed = index.directory().list_managed_files();
+    let mut needed = names.iter().map(String::as_str).chain(["meta.json"]);
+    if !needed.all(|name| managed.contains(Path::new(name))) {
+        return Err(io::Error::other(".managed.json is damaged").into());
     }
-    writer.wait_merging_threads()
+
+    if let Some(file) = index.validate_checksum()?.into_iter().min() {
+        return Err(io::Error::other(format!("{} is damaged", file.display())).into());
+    }
+    Ok(fingerprints.check(dir, &names)?)
 }
 
 fn merge_policy() -> LogMergePolicy {

@@ -224,7 +224,7 @@ impl<'a> Writer<'a> {
     fn serve_request(&mut self, task: UpkeepTask) -> Result<(), Interruption> {
         match task {
             UpkeepTask::Verify => {
-                self.files.verify(&self.settings.dir, self.snapshot.messages())?;
+                self.files.verify(self.snapshot.messages())?;
             }
             UpkeepTask::Erase => {
                 self.shared.state.lock().unerased_since = None;

@@ -9,13 +9,14 @@
 //! Codemap: `feed` the changes in memory; `indexer` the thread; `catch_up` the comparison; `files`
 //! the folder, commits and merges; `update` what a commit changes; `new_segment` what it adds;
 //! `schema` documents; `terms` their tokens; `snapshot` reading; `candidates` answering;
-//! `upkeep` an operator's requests.
+//! `fingerprints` which file has which name; `upkeep` an operator's requests.
 
 mod candidates;
 mod catch_up;
 mod clock;
 mod feed;
 mod files;
+mod fingerprints;
 mod indexer;
 mod new_segment;
 mod schema;

@@ -241,6 +241,17 @@ impl Volume {
         }
     }
 
+    /// Judges the stamp anew, for a scrub. This cluster's is written again, whatever it looks like.
+    pub(crate) async fn scrub_stamp(&self) -> io::Result<()> {
+        if self.stamp_folder_if_it_exists().await?
+            && let Some(stamp) = self.read_stamp().await?
+            && self.node.log.cluster().is_some_and(|own| own.id == stamp)
+        {
+            self.write_stamp(stamp).await?;
+        }
+        Ok(())
+    }
+
     async fn stamp_folder_if_it_exists(&self) -> io::Result<bool> {
         if fs::try_exists(self.root()).await? { self.stamp_folder().await } else { Ok(true) }
     }

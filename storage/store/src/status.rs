@@ -96,6 +96,8 @@ pub struct NodeReport {
     pub writing: u64,
     /// It is checking its copies against their checksums.
     pub scrubbing: bool,
+    /// That has broken off, and goes on within ten minutes.
+    pub scrub_interrupted: bool,
     /// When it last finished that.
     pub scrubbed_at: Option<LogTime>,
     /// Its latest failures, the oldest first.
@@ -222,6 +224,7 @@ impl Store {
             unsaved: self.0.node.departures.unsaved.count(),
             writing: self.0.node.departures.writing.count(),
             scrubbing,
+            scrub_interrupted: self.0.scrub_progress.is_interrupted(),
             scrubbed_at: self.0.scrub_progress.finished_at(),
             failures,
             region: self.0.node.regions.known().get(&self.0.node.id).cloned(),

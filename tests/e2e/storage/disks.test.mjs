@@ -18,11 +18,10 @@ async function sweep(from, cases) {
   assert.match(stdout, new RegExp(`${cases} cases from seed ${from}, nothing found`));
 }
 
-// These seeds damage stopped nodes. A running one does not notice damage in the stamps of its folders.
-scenario("a flipped bit in a file of each kind of owner gives no wrong answer", {}, () => sweep(300, 5), {
+scenario("a flipped bit in a file of each kind of owner gives no wrong answer", {}, () => sweep(0, 5), {
   timeoutMs: 300_000,
 });
 
-extended("neither does a file that is cut short or deleted", {}, () => sweep(5, 10), {
+extended("neither does a file that is cut short, deleted, old or another cluster's", {}, () => sweep(5, 20), {
   timeoutMs: 900_000,
 });

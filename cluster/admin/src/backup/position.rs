@@ -60,7 +60,11 @@ impl Position {
     /// Whether `other` is a backup of this very cluster. One without an id is from before it got
     /// its own, unless it was restored from a cluster that had one.
     pub(super) fn owns(&self, other: &Self) -> bool {
-        self.cluster == other.cluster || (other.cluster.is_none() && self.restored_from.is_empty())
+        self.cluster == other.cluster || (other.cluster.is_none() && !self.was_restored())
+    }
+
+    pub(super) fn was_restored(&self) -> bool {
+        !self.restored_from.is_empty()
     }
 
     /// Such as "cluster 5c1f…".

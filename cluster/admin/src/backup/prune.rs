@@ -83,9 +83,16 @@ async fn split_kept(
     let mut still_wanted = retention.keep.get() - 1;
     let mut foreign = 0;
 
-    for stored in earlier.into_iter().rev() {
-        let may_delete = retention.prunes_other_clusters
-            || stored.position().await?.is_some_and(|position| own.owns(&position));
+    // `None`: it is too damaged to tell.
+    let mut ownerships = Vec::new();
+    for stored in &earlier {
+        ownerships.push(stored.position().await?.map(|position| own.owns(&position)));
+    }
+    // Kept for ever, a damaged backup would keep every file that was ever deleted.
+    let is_only_user = !own.was_restored() && !ownerships.contains(&Some(false));
+
+    for (stored, is_own) in earlier.into_iter().zip(ownerships).rev() {
+        let may_delete = retention.prunes_other_clusters || is_own.unwrap_or(is_only_user);
         if !may_delete {
             foreign += 1;
             kept.push(stored);

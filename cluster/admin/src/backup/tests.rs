@@ -220,6 +220,17 @@ async fn backups_of_other_and_unknown_clusters_are_pruned_only_on_request() {
 }
 
 #[tokio::test]
+async fn a_damaged_backup_ages_out_where_only_one_cluster_has_backed_up() {
+    let vault = Vault::new();
+    let damaged = vault.add(1, &["deleted"]).await;
+    let newest = vault.add(2, &[]).await;
+    fs::write(vault.folder.path().join(format!("rows/{damaged}.manifest")), "rot").unwrap();
+
+    vault.prune(1, false).await.unwrap();
+    assert_eq!((vault.names().await, vault.files("uploaded").await), (vec![newest], vec![]));
+}
+
+#[tokio::test]
 async fn an_encrypted_file_that_was_cut_is_copied_again() {
     let vault = Vault::new();
     vault.add(1, &["talk"]).await;

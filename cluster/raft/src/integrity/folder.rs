@@ -50,6 +50,8 @@ struct Parts<'a> {
     snapshots: Snapshots,
     /// The newest header that was found, even in a part that was then refused.
     members: Option<Header>,
+    /// It has writes that the cluster has lost, so no other node's data may replace its own.
+    has_last_copy: bool,
     mended: Vec<String>,
 }
 
@@ -70,6 +72,7 @@ impl<'a> Parts<'a> {
     fn open(config: &'a Config) -> Result<Self, StartError> {
         let lock = log::lock(&log_dir(config))?;
         let snapshots = Snapshots::open(&config.dir.join("snapshot"))?;
+        let has_last_copy = Marker::read(&config.dir)? == Marker::LostByCluster;
         let had_store = Store::exists(&store_dir(config))?;
 
         // Each reads for a while.
@@ -98,7 +101,7 @@ impl<'a> Parts<'a> {
             }
             None => Vec::new(),
         };
-        Ok(Self { config, lock, log, store, snapshots, members: None, mended })
+        Ok(Self { config, lock, log, store, snapshots, members: None, has_last_copy, mended })
     }
 
     fn check(&mut self) -> Result<OpenFolder, StartError> {
@@ -130,7 +133,7 @@ impl<'a> Parts<'a> {
         {
             self.mended.push(format!("{} was wrong or missing", path.display()));
         }
-        if self.config.accepts_lost_log && self.base()?.is_some() {
+        if self.config.accepts_lost_log && !self.has_last_copy && self.base()?.is_some() {
             Marker::Absent.write(dir)?;
         }
 
@@ -259,7 +262,7 @@ impl<'a> Parts<'a> {
             format!("entry {} in {} is unreadable", entry.index, entry.path.display())
         } else if vote.is_none()
             && (base.is_some() || has_cluster)
-            && Marker::read(&self.config.dir)? == Marker::Absent
+            && matches!(Marker::read(&self.config.dir)?, Marker::Absent | Marker::LostByCluster)
         {
             format!("{path} is missing or empty")
         } else if is_behind && !may_be_behind {
@@ -359,7 +362,7 @@ impl<'a> Parts<'a> {
         let dir = &self.config.dir;
         // Below this level, they may be programs that answer no recovering node.
         let has_witnesses = self.has_other_voters() && level::marked(dir)? >= Level::RELEASE_0_4;
-        Ok(has_witnesses || Marker::read(dir)? == Marker::Recovering)
+        Ok((has_witnesses && !self.has_last_copy) || Marker::read(dir)? == Marker::Recovering)
     }
 
     /// False also if neither the rows nor a snapshot tell: an only voter would wait for ever.
@@ -370,7 +373,9 @@ impl<'a> Parts<'a> {
     }
 
     fn last_remedy(&self) -> &'static str {
-        if self.has_other_voters() {
+        if self.has_last_copy {
+            "This node has writes that the cluster has lost, so copy its data folder first. Start it once with `--accept-lost-log` to back up its rows, or remove it and add it again with an empty data folder"
+        } else if self.has_other_voters() {
             "Remove this node, and add it again with an empty data folder"
         } else {
             "Restore a backup. If the cluster has other voters, remove this node instead, and add it again with an empty data folder"

@@ -278,4 +278,10 @@ async fn the_last_node_with_writes_that_an_old_majority_has_lost_keeps_them_and_
     assert!(matches!(first.handle.reason_to_stand_aside(), Some(DataFault::LostByCluster { .. })));
     check(&first.list(), &lost);
     assert_eq!(write(third, "goes on".into(), 1).await.len(), 1);
+
+    // Any other voter without its log would take the leader's data.
+    first.stop().await;
+    fs::remove_dir_all(site.path(1).join("log")).unwrap();
+    let words = refusal(site.config(1, Start::Bootstrap)).await;
+    assert!(words.contains("writes that the cluster has lost"), "{words}");
 }

@@ -86,6 +86,44 @@ fn a_check_finds_a_file_that_was_damaged_or_deleted_while_the_index_is_open() {
 }
 
 #[test]
+fn a_sound_file_of_another_index_is_not_taken_for_the_own() {
+    let mut other = Node::started();
+    other.send("ada", "c:ada:bob", "some other words");
+    other.stop();
+
+    for extension in ["term", "idx", "fast"] {
+        for is_running in [false, true] {
+            let mut node = node_with_files();
+            if is_running {
+                node.restart();
+            }
+            let file = files(&node, extension).remove(0);
+            fs::remove_file(&file).unwrap();
+            fs::copy(files(&other, extension).remove(0), file).unwrap();
+
+            if is_running {
+                assert!(node.index.verify().unwrap().damage.is_some(), "{extension}");
+                node.wait_until_complete();
+            } else {
+                node.restart();
+            }
+            assert_eq!(node.find("bob", "letter"), ["first letter"], "{extension}");
+        }
+    }
+}
+
+#[test]
+fn an_index_without_fingerprints_is_kept() {
+    let mut node = node_with_files();
+    let segments = files(&node, "term");
+    fs::remove_file(node.dir().join("fingerprints")).unwrap();
+
+    node.restart();
+    assert_eq!(node.index.verify().unwrap().damage, None);
+    assert_eq!(files(&node, "term"), segments);
+}
+
+#[test]
 fn a_damaged_or_missing_file_is_rebuilt() {
     for extension in ["term", "idx", "fast", "json"] {
         for is_removed in [false, true] {

@@ -36,6 +36,8 @@ struct ScrubState {
     position: Position,
     is_requested: bool,
     is_running: bool,
+    /// The last one broke off, and goes on at the next look.
+    is_interrupted: bool,
 }
 
 /// What outlasts a restart.
@@ -62,6 +64,10 @@ impl ScrubProgress {
         state.is_running || state.is_requested
     }
 
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.state.lock().is_interrupted
+    }
+
     pub(crate) fn finished_at(&self) -> Option<LogTime> {
         self.state.lock().position.finished_at
     }
@@ -76,8 +82,15 @@ impl ScrubProgress {
 
         let finished_at = state.position.finished_at.filter(|_| state.position.has_made_sums);
         let is_due = every.is_some_and(|every| finished_at.is_none_or(|at| at + every <= now));
-        state.is_running |= is_due || state.position.after.is_some();
+        let was_begun = std::mem::take(&mut state.is_interrupted) || state.position.after.is_some();
+        state.is_running |= is_due || was_begun;
         state.is_running
+    }
+
+    fn interrupt(&self) {
+        let mut state = self.state.lock();
+        state.is_running = false;
+        state.is_interrupted = true;
     }
 
     /// A position that is not saved costs only some reading.
@@ -109,7 +122,7 @@ pub(super) async fn run(store: Store) {
         if let Err(error) = scrub(&store, &path).await {
             tracing::debug!(%error, "the scrub was interrupted");
             // It goes on at the next look, and nobody should wait for that.
-            progress.state.lock().is_running = false;
+            progress.interrupt();
             continue;
         }
         {
@@ -131,6 +144,9 @@ async fn scrub(store: &Store, path: &Path) -> Result<(), NodeError> {
     for collection in Collection::ALL.into_iter().filter(|collection| *collection >= first) {
         let volume = store.volume(collection);
         volume.forget_deleted().await;
+        if let Err(error) = volume.scrub_stamp().await {
+            tracing::warn!(folder = ?volume.root(), %error, "the stamp of a folder was not checked");
+        }
 
         loop {
             let look = volume
@@ -225,5 +241,23 @@ impl Volume {
             }
             self.agenda.set_in_bucket(&object.id, !is_lost);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{LogTime, ScrubProgress};
+
+    #[test]
+    fn a_scrub_that_broke_off_before_its_first_object_says_so_and_goes_on() {
+        let progress = ScrubProgress::default();
+        assert!(!progress.begin(LogTime(1), None));
+        progress.request();
+        assert!(progress.begin(LogTime(1), None));
+
+        progress.interrupt();
+        assert!(!progress.is_scrubbing() && progress.is_interrupted());
+        assert!(progress.begin(LogTime(2), None));
+        assert!(!progress.is_interrupted());
     }
 }
