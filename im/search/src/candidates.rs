@@ -48,6 +48,10 @@ impl<'a> CompleteIndex<'a> {
     }
 
     fn collect(&self, query: &CandidateQuery<'_>) -> tantivy::Result<Vec<MessagePlace>> {
+        if self.snapshot.is_overwritten() {
+            return Err(std::io::Error::other("a file has changed").into());
+        }
+
         let mut collector = Collector::new(query, self.snapshot.hasher);
         collector.add_pending(&self.pending);
 

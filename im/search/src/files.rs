@@ -77,7 +77,7 @@ impl IndexFiles {
         };
         let is_same = has_label
             && index.schema() == self.index.schema()
-            && Snapshot::open(&index, self.hasher)?.messages() == messages;
+            && Snapshot::open(&self.dir, &index, self.hasher)?.messages() == messages;
         if is_same { Ok(()) } else { Err(io::Error::other("meta.json is damaged").into()) }
     }
 
@@ -91,7 +91,7 @@ impl IndexFiles {
     }
 
     pub(crate) fn snapshot(&self) -> tantivy::Result<Snapshot> {
-        Snapshot::open(&self.index, self.hasher)
+        Snapshot::open(&self.dir, &self.index, self.hasher)
     }
 
     /// Makes an update durable, and merges segments where there are many.

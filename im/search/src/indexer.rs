@@ -349,6 +349,10 @@ impl<'a> Writer<'a> {
 
     /// Lets searches see the files as they are, in place of the first pending rounds.
     fn publish(&mut self, rounds: usize, bytes: usize) -> Result<(), Interruption> {
+        // The next snapshot would take such a file as it finds it.
+        if self.snapshot.is_overwritten() {
+            return Err(Interruption::Damaged);
+        }
         self.snapshot = Arc::new(self.files.snapshot()?);
         report_size(self.snapshot.messages(), files::folder_bytes(&self.settings.dir)?);
 

@@ -3,9 +3,11 @@
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
-    io,
+    fs, io,
     ops::RangeInclusive,
+    path::{Path, PathBuf},
     sync::Arc,
+    time::SystemTime,
 };
 
 use proto::{im::Sequence, time::LogTime};
@@ -26,7 +28,12 @@ pub(crate) struct Snapshot {
     pub(crate) hasher: IdHasher,
     /// The one with the newest message first.
     pub(crate) segments: Vec<Segment>,
+    /// The segments' files, and the state in which they were mapped.
+    files: Vec<(PathBuf, FileState)>,
 }
+
+/// A file's length, and the time of its last change.
+type FileState = (u64, SystemTime);
 
 pub(crate) struct Segment {
     pub(crate) reader: SegmentReader,
@@ -39,7 +46,11 @@ pub(crate) struct Segment {
 }
 
 impl Snapshot {
-    pub(crate) fn open(index: &tantivy::Index, hasher: IdHasher) -> tantivy::Result<Self> {
+    pub(crate) fn open(
+        dir: &Path,
+        index: &tantivy::Index,
+        hasher: IdHasher,
+    ) -> tantivy::Result<Self> {
         let mut segments = Vec::new();
         for segment in index.searchable_segments()? {
             let reader = SegmentReader::open(&segment)?;
@@ -54,7 +65,16 @@ impl Snapshot {
             });
         }
         segments.sort_by_key(|segment| Reverse(segment.times.max_value()));
-        Ok(Self { hasher, segments })
+
+        let paths = index.load_metas()?.list_segment_files().into_iter().map(|name| dir.join(name));
+        let files = paths.filter_map(|path| file_state(&path).map(|state| (path, state))).collect();
+        Ok(Self { hasher, segments, files })
+    }
+
+    /// Whether something has written into a mapped file, or has cut it short. Reading it would then
+    /// find too little, or end the process. One that a merge has deleted stays as it was.
+    pub(crate) fn is_overwritten(&self) -> bool {
+        self.files.iter().any(|(path, mapped)| file_state(path).is_some_and(|now| now != *mapped))
     }
 
     pub(crate) fn messages(&self) -> u64 {
@@ -96,6 +116,11 @@ impl Snapshot {
         }
         Ok(versions)
     }
+}
+
+fn file_state(path: &Path) -> Option<FileState> {
+    let metadata = fs::metadata(path).ok()?;
+    Some((metadata.len(), metadata.modified().ok()?))
 }
 
 pub(crate) fn column(segment: &SegmentReader, field: Field) -> tantivy::Result<Column> {

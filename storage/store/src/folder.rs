@@ -45,6 +45,12 @@ pub enum FolderError {
         /// The system's error.
         cause: io::Error,
     },
+    /// Its file `node`, which is given, names no node.
+    #[error(
+        "{} is damaged: delete it, or if nodes share this folder, write the id of its owner into it",
+        .0.display()
+    )]
+    DamagedMarker(PathBuf),
     /// Another node uses it.
     #[error(
         "{key} belongs to node {owner}: give each node a folder of its own, or delete {} if that node is gone",
@@ -56,7 +62,7 @@ pub enum FolderError {
         /// The file that says so.
         marker: PathBuf,
         /// The node that it names.
-        owner: String,
+        owner: u16,
     },
 }
 
@@ -105,17 +111,19 @@ impl Folder {
             if file.metadata()?.len() == 0 {
                 file.write_all(format!("{}\n", node.0).as_bytes())?;
             }
-            std::fs::read_to_string(&marker)
+            std::fs::read(&marker)
         };
-        let text = read_or_write().map_err(|cause| FolderError::Unusable {
+        let bytes = read_or_write().map_err(|cause| FolderError::Unusable {
             key,
             folder: self.root.clone(),
             cause,
         })?;
 
-        let owner = text.lines().next().unwrap_or_default().to_owned();
-        if owner != node.0.to_string() {
-            return Err(FolderError::Shared { key, marker, owner });
+        let text = String::from_utf8_lossy(&bytes);
+        match text.lines().next().and_then(|line| line.parse::<u16>().ok()) {
+            Some(owner) if owner == node.0 => {}
+            Some(owner) => return Err(FolderError::Shared { key, marker, owner }),
+            None => return Err(FolderError::DamagedMarker(marker)),
         }
 
         if let Err(error) = std::fs::remove_dir_all(self.scratch())

@@ -113,6 +113,18 @@ fn a_sound_file_of_another_index_is_not_taken_for_the_own() {
 }
 
 #[test]
+fn a_search_reads_no_file_that_was_cut_short_while_it_is_mapped() {
+    for extension in ["term", "idx", "fast"] {
+        let mut node = node_with_files();
+        node.restart();
+        for file in files(&node, extension) {
+            fs::OpenOptions::new().write(true).open(file).unwrap().set_len(0).unwrap();
+        }
+        assert_eq!(node.find("bob", "letter"), ["first letter"], "{extension}");
+    }
+}
+
+#[test]
 fn an_index_without_fingerprints_is_kept() {
     let mut node = node_with_files();
     let segments = files(&node, "term");
