@@ -30,6 +30,8 @@ use crate::{
 /// `true` if the rows have every write that was acknowledged before the request. Nodes before 0.4.0
 /// do not send it.
 pub(crate) const CONFIRMED_HEADER: &str = "x-stoa-backup-confirmed";
+/// A backup leaves so much of the disk, which is a file of the log and as much again.
+const KEPT_FOR_LOG_BYTES: u64 = 128 << 20;
 /// Bytes of one piece.
 const PIECE_BYTES: usize = 1 << 18;
 
@@ -67,8 +69,9 @@ impl Admin {
     /// Writes a backup to a file without a name, at its beginning again.
     fn write_backup(&self, request: Weak<()>) -> anyhow::Result<File> {
         let mut file = tempfile::tempfile_in(&self.data)?;
-        // A backup is most needed when the disk is nearly full, so it may use half of the reserve.
+        // A backup is most needed when the disk is nearly full, so it may use most of the reserve.
         let reserve_bytes = self.store.volume(Collection::Files).reserve_bytes() / 2;
+        let reserve_bytes = reserve_bytes.min(KEPT_FOR_LOG_BYTES);
         let mut out = BufWriter::new(WithinReserve::new(&mut file, &self.data, reserve_bytes));
         self.cluster.snapshot_to(WhileAwaited { into: &mut out, request })?;
         out.flush()?;
@@ -98,8 +101,10 @@ pub(crate) async fn rows(
     let file = match written {
         Ok(Ok(file)) => tokio::fs::File::from_std(file),
         Ok(Err(error)) => {
-            tracing::error!(%error, "the backup could not be written");
-            return Err(refused(ErrorCode::Internal, error.to_string(), Retry::Never));
+            let cause =
+                format!("the node could not write its rows into its data folder: {error:#}");
+            tracing::error!(error = cause, "the backup could not be written");
+            return Err(refused(ErrorCode::Internal, cause, Retry::Never));
         }
         Err(_) => return Err(Error::Internal),
     };

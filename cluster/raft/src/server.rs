@@ -143,7 +143,9 @@ impl Server {
             Service::Vote | Service::PreVote => {
                 let request: VoteRequest<Types> = postcard::from_bytes(&request)?;
                 let (vote, last) = (stored_vote(&request.vote), request.last_log_id.map(id_of));
-                if !condition.recovery().admits_candidate(vote, last) {
+                if condition.is_behind_after_empty_start()
+                    || !condition.recovery().admits_candidate(vote, last)
+                {
                     return Ok(());
                 }
                 let voted = match service {
@@ -270,6 +272,7 @@ impl Server {
 
 /// Whether raft may see a leader's request.
 fn admits(condition: &NodeCondition, request: &AppendEntriesRequest<Types>) -> bool {
+    condition.on_leader_request(request.leader_commit.map(id_of));
     let entries =
         request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));
     condition.admits_leader(stored_vote(&request.vote), entries.map(id_of))

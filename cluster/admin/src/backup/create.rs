@@ -20,6 +20,7 @@ use super::{
     position::{Break, Position},
     prune::{Retention, prune},
     reader::SharedFile,
+    receipt,
     rows::{self, Rows},
     show_faults,
     uploaded::UploadedRecordings,
@@ -144,8 +145,12 @@ async fn write_locked(
     if let Some(retention) = options.retention {
         prune(location, lock, &name, retention).await?;
     }
-    if let Err(error) = report(target, &rows.position).await {
-        warn(&format!("the backup is stored, but the cluster has not recorded that: {error:#}"));
+    let recorded = async {
+        report(target, &rows.position).await?;
+        receipt::write(location, &rows.position).await
+    };
+    if let Err(error) = recorded.await {
+        warn(&format!("the backup is stored, but that was not recorded: {error:#}"));
     }
     Ok(())
 }
@@ -173,6 +178,11 @@ async fn gather(
         let rows = rows::download(target, into, options.without_leader).await?;
         if let Some((shown, newest)) = &newest {
             check_successor(&rows.position, newest, shown)?;
+            let recorded = target.status().await?.last_backup.map(|last| last.index);
+            // An unconfirmed backup deletes nothing, and its node may be behind.
+            if !rows.is_unconfirmed {
+                receipt::check(writer.location, &rows.position, recorded).await?;
+            }
         }
         let faults = fetch::missing(target, writer, &rows.inventory, copied).await?;
 

@@ -111,10 +111,15 @@ impl Location {
     }
 }
 
-/// Whether a path begins like `s3://…`, `sftp://…` or `host:/…`. Nobody means a folder by that.
+/// Whether a path begins like `s3://…`, `sftp://…` or `host:…`. Nobody means a folder by that.
 pub(super) fn is_url(given: &Path) -> bool {
     let text = given.to_string_lossy();
-    text.starts_with("s3:") || text.split_once('/').is_some_and(|(first, _)| first.ends_with(':'))
+    let first = text.split('/').next().unwrap_or_default();
+    // A name with a time of day has digits on both sides of its colon.
+    first.split_once(':').is_some_and(|(before, after)| {
+        let is_digit = |letter: char| letter.is_ascii_digit();
+        !(before.ends_with(is_digit) && after.starts_with(is_digit)) || before == "s3"
+    })
 }
 
 fn parse_s3(url: &str, variable: impl Fn(&str) -> Option<String>) -> anyhow::Result<S3> {
@@ -211,7 +216,17 @@ mod tests {
 
     #[test]
     fn what_looks_like_a_url_is_never_a_folder() {
-        for url in ["s3://b/x", "s3:/b", "s3:b", "S3://b", "gs://b", "file:///x", "nas:/backup"] {
+        for url in [
+            "s3://b/x",
+            "s3:/b",
+            "s3:b",
+            "S3://b",
+            "gs://b",
+            "file:///x",
+            "nas:/backup",
+            "nas:backup",
+            "me@nas:a/b",
+        ] {
             assert!(is_url(url.as_ref()), "{url}");
         }
         for path in ["backups", "/a/b:/c", "./s3:/b", "at-03:00/x"] {

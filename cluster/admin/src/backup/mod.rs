@@ -28,6 +28,7 @@ mod manifest;
 mod position;
 mod prune;
 mod reader;
+mod receipt;
 mod restore;
 mod restore_mark;
 mod rows;

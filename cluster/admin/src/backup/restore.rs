@@ -57,6 +57,12 @@ pub struct Restoration {
 /// The node has data, the backup is not whole, or a disk or bucket does not take it.
 pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let source = Source::find(given, &into.identities).await?;
+    // The node would take the backup's files for its own, and delete those that it does not need.
+    anyhow::ensure!(
+        !into.data.join("rows").is_dir(),
+        "{} is a folder of backups: restore into another one",
+        into.data.display()
+    );
     if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
         return Err(StartError::NotEmpty(into.log)).context("restoring");
     }

@@ -231,6 +231,20 @@ async fn a_damaged_backup_ages_out_where_only_one_cluster_has_backed_up() {
 }
 
 #[tokio::test]
+async fn a_clone_that_lacks_the_record_of_the_last_backup_is_refused() {
+    let vault = Vault::new();
+    vault.add(1, &[]).await;
+    let check = async |cluster, recorded| {
+        super::receipt::check(&vault.location, &at(Some(cluster), 90), recorded).await.is_ok()
+    };
+    assert!(check("a", None).await);
+
+    super::receipt::write(&vault.location, &at(Some("a"), 7)).await.unwrap();
+    assert!(check("a", Some(7)).await && check("a", Some(8)).await && check("b", None).await);
+    assert!(!check("a", Some(6)).await && !check("a", None).await);
+}
+
+#[tokio::test]
 async fn an_encrypted_file_that_was_cut_is_copied_again() {
     let vault = Vault::new();
     vault.add(1, &["talk"]).await;

@@ -29,7 +29,7 @@ use tokio::{sync::Notify, time::Instant};
 
 use self::{
     fault::DataFault,
-    recovery::{Marker, Recovery},
+    recovery::{EmptyStart, Marker, Recovery},
     room::DiskRoom,
     sums::{RecentSums, SumAt},
 };
@@ -65,6 +65,7 @@ pub(crate) struct Findings {
     /// What the last upkeep could not mend.
     pub(crate) unmended: Vec<DataFault>,
     pub(crate) recovery: Recovery,
+    pub(crate) empty_start: Option<EmptyStart>,
     pub(crate) lost_by_cluster: Option<DataFault>,
     /// As in the visible rows. It is kept here, so that asking for it needs no disk.
     pub(crate) identity: Option<ClusterIdentity>,
@@ -90,6 +91,8 @@ impl NodeCondition {
             past: VecDeque::new(),
             unmended: Vec::new(),
             recovery,
+            empty_start: (marker == Marker::Absent && log.vote().is_none())
+                .then_some(EmptyStart::Unheard),
             lost_by_cluster: (marker == Marker::LostByCluster)
                 .then_some(DataFault::LostByCluster { committed }),
             identity: None,
@@ -139,6 +142,20 @@ impl NodeCondition {
 
     pub(crate) fn recovery(&self) -> Recovery {
         self.state.lock().recovery
+    }
+
+    /// Whether the node has started with an empty folder, and has not caught up since.
+    pub(crate) fn is_behind_after_empty_start(&self) -> bool {
+        let (vote, (_, last)) = (self.log.vote(), self.log.bounds());
+        self.state.lock().empty_start.is_some_and(|start| start.is_behind(vote, last))
+    }
+
+    /// Notes how far the first leader of an empty node has committed.
+    pub(crate) fn on_leader_request(&self, committed: Option<EntryId>) {
+        if self.state.lock().empty_start == Some(EmptyStart::Unheard) {
+            let heard = self.log.vote().is_none().then_some(EmptyStart::Heard(committed));
+            self.state.lock().empty_start = heard;
+        }
     }
 
     /// Whether raft may see a leader's request, which names these entries.

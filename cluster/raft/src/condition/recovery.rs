@@ -33,6 +33,27 @@ pub(crate) enum Recovery {
     CatchesUp(Floor),
 }
 
+/// How far a node is that has started with an empty folder. It may be new, or a voter that has lost
+/// its disk, and cannot tell by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum EmptyStart {
+    /// No leader has spoken to it.
+    Unheard,
+    /// Its first leader had committed this entry. A new node gets a vote only after it has that.
+    Heard(Option<EntryId>),
+}
+
+impl EmptyStart {
+    /// Whether a node with this vote and log lacks what a voter must have.
+    pub(crate) fn is_behind(self, vote: Option<Vote>, last: Option<EntryId>) -> bool {
+        match self {
+            // A node that founds a cluster votes for itself.
+            Self::Unheard => vote.is_none(),
+            Self::Heard(committed) => last < committed,
+        }
+    }
+}
+
 /// The most that a node can have promised.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Floor {

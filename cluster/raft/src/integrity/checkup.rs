@@ -148,11 +148,13 @@ impl Checkups {
     /// Takes the next step of a recovery, if one is under way.
     async fn recover(&self) {
         let next = match self.condition.recovery() {
-            Recovery::Done if self.is_refused_as_clone() => {
+            Recovery::Done => {
+                if !self.is_refused_as_clone() && !self.is_voter_without_data().await {
+                    return;
+                }
                 self.mark(Marker::Recovering).await;
                 Recovery::AsksWitnesses
             }
-            Recovery::Done => return,
             Recovery::AsksWitnesses => {
                 let answers = self.ask(|_| true).await;
                 let Some(floor) = Floor::of(self.mesh.node(), &answers) else { return };
@@ -171,7 +173,21 @@ impl Checkups {
             }
         };
         self.raft.runtime_config().elect(next == Recovery::Done);
-        self.condition.state.lock().recovery = next;
+        let mut state = self.condition.state.lock();
+        state.recovery = next;
+        state.empty_start = None;
+    }
+
+    /// Whether the others count a node as a voter that has started with an empty folder.
+    async fn is_voter_without_data(&self) -> bool {
+        if !self.condition.is_behind_after_empty_start() {
+            return false;
+        }
+        let answers = self.ask(|_| true).await;
+        let mut voters = answers.values().flat_map(|answer| answer.voters.iter().flatten());
+        // A new node may have caught up and got its vote meanwhile.
+        voters.any(|voter| *voter == self.mesh.node())
+            && self.condition.is_behind_after_empty_start()
     }
 
     /// A clone lacks what its original acknowledges meanwhile, which matters once that is gone. An

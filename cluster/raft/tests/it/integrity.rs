@@ -193,6 +193,16 @@ async fn the_scrub_mends_what_only_a_rebuild_would_have_read() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_without_its_log_makes_no_majority_with_a_node_that_lags() {
+    lose_and_recover("log").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn neither_does_a_member_with_an_empty_folder() {
+    lose_and_recover("").await;
+}
+
+/// Node 2 loses a part of its folder while node 1 is down and node 3 lags.
+async fn lose_and_recover(part: &str) {
     let site = Site::new();
     let nodes = site.cluster(3).await;
     write(nodes[0].clone(), "all".into(), 3).await;
@@ -206,12 +216,12 @@ async fn a_member_without_its_log_makes_no_majority_with_a_node_that_lags() {
     assert!(!all.is_empty());
     nodes[0].kill().await;
     second.kill().await;
-    fs::remove_dir_all(site.path(2).join("log")).unwrap();
+    fs::remove_dir_all(site.path(2).join(part)).unwrap();
 
     let (second, third) = (site.run(2, Start::Join).await, site.run(3, Start::Join).await);
     assert!(third.handle.linearizable().await.is_err());
     let waits = DataFault::Recovering { is_catching_up: false };
-    assert_eq!(second.handle.reason_to_stand_aside(), Some(waits));
+    until("the wait", || second.handle.reason_to_stand_aside().as_ref() == Some(&waits)).await;
 
     let first = site.run(1, Start::Bootstrap).await;
     until("the recovery", || second.handle.reason_to_stand_aside().is_none()).await;

@@ -1,0 +1,51 @@
+//! Tells a cluster from a copy of itself, such as a cloned machine, which has the same id.
+//!
+//! A cluster records its last backup in its rows, and the location then notes that it has. Rows
+//! that lack that record are of a copy that was made before, or were rolled back.
+
+use std::io::{self, Read as _};
+
+use anyhow::{Context as _, ensure};
+
+use super::{location::Location, position::Position};
+
+/// In the location: the cluster's id, and the last entry of the backup that it has recorded.
+const RECEIPT: &str = "last-recorded";
+
+/// Notes that the cluster has recorded a backup.
+pub(super) async fn write(location: &Location, backup: &Position) -> anyhow::Result<()> {
+    let Some(cluster) = &backup.cluster else { return Ok(()) };
+    location.put_bytes(RECEIPT, format!("{cluster} {}\n", backup.index).as_bytes()).await
+}
+
+/// Refuses the rows of a cluster whose last recorded backup, which ends at the entry `recorded`,
+/// is older than the one that the location has noted.
+pub(super) async fn check(
+    location: &Location,
+    rows: &Position,
+    recorded: Option<u64>,
+) -> anyhow::Result<()> {
+    let shown = location.show(RECEIPT);
+    let mut file = match location.open(RECEIPT).await {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        opened => opened.with_context(|| format!("opening {shown}"))?,
+    };
+    let read = tokio::task::spawn_blocking(move || {
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes).map(|_| bytes)
+    });
+    let bytes = read.await?.with_context(|| format!("reading {shown}"))?;
+
+    let text = String::from_utf8_lossy(&bytes);
+    let noted = text
+        .trim()
+        .split_once(' ')
+        .filter(|(cluster, _)| Some(*cluster) == rows.cluster.as_deref());
+    let noted = noted.and_then(|(_, index)| index.parse::<u64>().ok());
+    ensure!(
+        noted <= recorded,
+        "this cluster knows nothing of the last backup in {}, which has its id. It is a copy of another, or was rolled back, so use a new location. If it is the only one, delete {shown}",
+        location.show("")
+    );
+    Ok(())
+}
