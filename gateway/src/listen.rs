@@ -36,6 +36,7 @@ use crate::{
     http2,
     long_headers::{ExtractedTokens, LongHeaderStream},
     sendfile::PrefixedStream,
+    unread_body::BodyWatch,
 };
 
 /// Bytes of a connection's read buffer, and so of a request's head without a long token: join
@@ -158,16 +159,26 @@ async fn serve_http(
     closing: CancellationToken,
 ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     if let Some(Origin::Listener(Transport::Tls { is_http2: true, .. })) = origin {
-        let handle = move |request| route(request, peer, origin, router.clone());
+        let handle = move |request: hyper::Request<Incoming>| {
+            route(request.map(Body::new), peer, origin, router.clone())
+        };
         // Boxed, or every HTTP/1 connection would be as large.
         return Ok(Box::pin(http2::serve(socket, handle, limits.send_timeout, closing)).await?);
     }
     let tokens = ExtractedTokens::default();
     let socket = LongHeaderStream::new(socket, tokens.clone());
-    let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+    let service = service_fn(move |request: hyper::Request<Incoming>| {
+        let mut request = request.map(Body::new);
         let held = tokens.restore(request.headers_mut());
         request.extensions_mut().insert(held);
-        route(request, peer, origin, router.clone())
+
+        let body = BodyWatch::attach(&mut request);
+        route(request, peer, origin, router.clone()).and_then(|mut response| async move {
+            if let Some(body) = body {
+                body.settle(&mut response).await;
+            }
+            Ok(response)
+        })
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -185,7 +196,7 @@ async fn serve_http(
 
 /// Passes a request to the router, with its client's address and scheme.
 fn route(
-    mut request: hyper::Request<Incoming>,
+    mut request: hyper::Request<Body>,
     peer: ClientAddress,
     origin: Option<Origin>,
     router: Router,
@@ -202,7 +213,7 @@ fn route(
     handoff::mark_scheme(request.headers_mut(), origin);
     let client = peer.client(request.headers());
     request.extensions_mut().insert(client);
-    Either::Right(router.oneshot(request.map(Body::new)).map_ok(move |mut response| {
+    Either::Right(router.oneshot(request).map_ok(move |mut response| {
         if let Some(Origin::Listener(Transport::Tls { hsts_s: age @ 1.., .. })) = origin
             && let Ok(policy) = HeaderValue::try_from(format!("max-age={age}"))
         {

@@ -9,6 +9,7 @@ use gateway::{
 };
 use im_server::Chat;
 use live_service::LiveService;
+use operators::OperatorService;
 use platform_auth::{Keys, Reloadable};
 use proto::error::{ErrorCode, NodeError};
 use rooms_signal::node_api::RoomPolicy;
@@ -48,6 +49,7 @@ pub(crate) struct Reloader {
     pub(crate) services: ChatServices,
     pub(crate) live: Arc<LiveService>,
     pub(crate) library: crate::library::MediaService,
+    pub(crate) operators: OperatorService,
     pub(crate) webhooks: Webhooks,
     pub(crate) tls: platform_tls::Tls,
     pub(crate) turn: Option<sfu_turn::Issuer>,
@@ -117,6 +119,7 @@ impl Reloader {
         self.chat.set_secrets(&secrets.current, &secrets.earlier);
         self.services.reload(next);
         self.library.reload(&next.library_settings());
+        self.operators.reload(&next.operators);
         if let Some(turn) = &self.turn {
             turn.rotate(&Vec::from_iter(next.key_history.secrets()));
         }

@@ -99,6 +99,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
         services: services.clone(),
         live: Arc::clone(&live),
         library: library.clone(),
+        operators: operators.clone(),
         webhooks: webhooks.clone(),
         tls,
         turn: turn.as_ref().map(sfu_turn::Turn::issuer),
@@ -315,7 +316,6 @@ fn start_chat(
     im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
     let chat = Chat::new(
         &gateway.state().api,
-        gateway.state().rooms.clone(),
         config,
         requests,
         Mint::system(),

@@ -1,108 +1,131 @@
-//! Which role an action needs.
+//! Which role an action needs, and which grants that role has for it.
 //!
 //! Whatever is not listed needs an administrator. That holds for reading too, because some routes
 //! show stream keys, messages or a whole backup. So a new route is closed until it is entered here.
 
 use axum::{extract::MatchedPath, http::request::Parts};
+use platform_auth::KeyGrant;
 use state_machine::operators::Role;
 
+/// The grants with which a request goes on to its handler.
+pub(crate) type Grants = &'static [KeyGrant];
+
+/// Those of an admin, on every route.
+pub(crate) const ADMIN_GRANTS: Grants = &[
+    KeyGrant::RoomCreate,
+    KeyGrant::RoomList,
+    KeyGrant::RoomAdmin,
+    KeyGrant::RoomRecord,
+    KeyGrant::ImAdmin,
+    KeyGrant::NodeAdmin,
+];
+const CHAT: Grants = &[KeyGrant::ImAdmin];
+const CLOSE_ROOMS: Grants = &[KeyGrant::RoomCreate];
+const CLUSTER: Grants = &[KeyGrant::NodeAdmin];
+/// Without a room, `roomAdmin` counts only beside `nodeAdmin`.
+const EVERY_ROOM: Grants = &[KeyGrant::RoomAdmin, KeyGrant::NodeAdmin];
+const LIST_ROOMS: Grants = &[KeyGrant::RoomList];
+const READ_LIBRARY: Grants = &[KeyGrant::LibraryRead];
+const REVIEW_ASSETS: Grants = &[KeyGrant::LibraryWrite];
+const STREAMS: Grants = &[KeyGrant::RoomRecord];
+
 /// Figures and lists, and an operator's own session.
-const VIEWER: &[&str] = &[
-    "DELETE /v1/console/session",
-    "GET /metrics",
-    "GET /v1/accounts",
-    "GET /v1/accounts/{user}",
-    "GET /v1/agents",
-    "GET /v1/assets",
-    "GET /v1/assets/{id}",
-    "GET /v1/assets/{id}/files",
-    "GET /v1/assets/{id}/play",
-    "GET /v1/callbacks",
-    "GET /v1/categories",
-    "GET /v1/console/session",
-    "GET /v1/devices",
-    "GET /v1/edges",
-    "GET /v1/figures",
-    "GET /v1/files/status",
-    "GET /v1/files/usage",
-    "GET /v1/groups",
-    "GET /v1/groups/{group}",
-    "GET /v1/groups/{group}/members",
-    "GET /v1/health",
-    "GET /v1/history/calls",
-    "GET /v1/history/calls/{call}",
-    "GET /v1/history/calls/{call}/sessions",
-    "GET /v1/history/calls/{call}/sessions/{participant}",
-    "GET /v1/jobs",
-    "GET /v1/library/statistics",
-    "GET /v1/library/usage",
-    "GET /v1/nearest",
-    "GET /v1/nodes",
-    "GET /v1/orchestrations",
-    "GET /v1/presence",
-    "GET /v1/profiles",
-    "GET /v1/push/status",
-    "GET /v1/rooms/{room}/breakouts",
-    "GET /v1/rooms/{room}/door",
-    "GET /v1/rooms/{room}/links",
-    "GET /v1/rooms/{room}/notes",
-    "GET /v1/sms/budgets",
-    "GET /v1/sms/signatures",
-    "GET /v1/sms/statistics",
-    "GET /v1/sms/status",
-    "GET /v1/sms/templates",
-    "GET /v1/storage",
-    "GET /v1/stream-bans",
-    "GET /v1/streams",
-    "GET /v1/streams/{stream}",
-    "GET /v1/streams/{stream}/failover",
-    "GET /v1/streams/{stream}/statistics",
-    "GET /v1/streams/{stream}/targets",
-    "GET /v1/tasks",
-    "GET /v1/tasks/{id}",
-    "GET /v1/templates/{kind}",
-    "PUT /v1/console/password",
-    "RoomService/GetParticipant",
-    "RoomService/ListParticipants",
-    "RoomService/ListRooms",
+const VIEWER: &[(&str, Grants)] = &[
+    ("DELETE /v1/console/session", CLUSTER),
+    ("GET /metrics", CLUSTER),
+    ("GET /v1/accounts", CHAT),
+    ("GET /v1/accounts/{user}", CHAT),
+    ("GET /v1/agents", CLUSTER),
+    ("GET /v1/assets", READ_LIBRARY),
+    ("GET /v1/assets/{id}", READ_LIBRARY),
+    ("GET /v1/assets/{id}/files", READ_LIBRARY),
+    ("GET /v1/assets/{id}/play", READ_LIBRARY),
+    ("GET /v1/callbacks", CHAT),
+    ("GET /v1/categories", READ_LIBRARY),
+    ("GET /v1/console/session", CLUSTER),
+    ("GET /v1/devices", CHAT),
+    ("GET /v1/edges", STREAMS),
+    ("GET /v1/figures", CLUSTER),
+    ("GET /v1/files/status", CHAT),
+    ("GET /v1/files/usage", CHAT),
+    ("GET /v1/groups", CHAT),
+    ("GET /v1/groups/{group}", CHAT),
+    ("GET /v1/groups/{group}/members", CHAT),
+    ("GET /v1/health", CLUSTER),
+    ("GET /v1/history/calls", CLUSTER),
+    ("GET /v1/history/calls/{call}", CLUSTER),
+    ("GET /v1/history/calls/{call}/sessions", CLUSTER),
+    ("GET /v1/history/calls/{call}/sessions/{participant}", CLUSTER),
+    ("GET /v1/jobs", CLUSTER),
+    ("GET /v1/library/statistics", READ_LIBRARY),
+    ("GET /v1/library/usage", READ_LIBRARY),
+    ("GET /v1/nearest", CLUSTER),
+    ("GET /v1/nodes", CLUSTER),
+    ("GET /v1/orchestrations", READ_LIBRARY),
+    ("GET /v1/presence", CHAT),
+    ("GET /v1/profiles", CHAT),
+    ("GET /v1/push/status", CHAT),
+    ("GET /v1/rooms/{room}/breakouts", EVERY_ROOM),
+    ("GET /v1/rooms/{room}/door", EVERY_ROOM),
+    ("GET /v1/rooms/{room}/links", EVERY_ROOM),
+    ("GET /v1/rooms/{room}/notes", EVERY_ROOM),
+    ("GET /v1/sms/budgets", CHAT),
+    ("GET /v1/sms/signatures", CHAT),
+    ("GET /v1/sms/statistics", CHAT),
+    ("GET /v1/sms/status", CHAT),
+    ("GET /v1/sms/templates", CHAT),
+    ("GET /v1/storage", CLUSTER),
+    ("GET /v1/stream-bans", STREAMS),
+    ("GET /v1/streams", STREAMS),
+    ("GET /v1/streams/{stream}", STREAMS),
+    ("GET /v1/streams/{stream}/failover", STREAMS),
+    ("GET /v1/streams/{stream}/statistics", STREAMS),
+    ("GET /v1/streams/{stream}/targets", STREAMS),
+    ("GET /v1/tasks", READ_LIBRARY),
+    ("GET /v1/tasks/{id}", READ_LIBRARY),
+    ("GET /v1/templates/{kind}", READ_LIBRARY),
+    ("PUT /v1/console/password", CLUSTER),
+    ("RoomService/GetParticipant", EVERY_ROOM),
+    ("RoomService/ListParticipants", EVERY_ROOM),
+    ("RoomService/ListRooms", LIST_ROOMS),
 ];
 
-/// Looking at what people have uploaded, and stopping people and content.
-const MODERATOR: &[&str] = &[
-    "DELETE /v1/assets/{id}/review",
-    "DELETE /v1/files/{file}",
-    "DELETE /v1/groups/{group}",
-    "DELETE /v1/groups/{group}/bans/{user}",
-    "DELETE /v1/rooms/{room}/invite-links/{role}",
-    "DELETE /v1/rooms/{room}/links/{id}",
-    "DELETE /v1/rooms/{room}/notes/{id}",
-    "DELETE /v1/sessions",
-    "DELETE /v1/sessions/{session}",
-    "DELETE /v1/streams/{stream}/ban",
-    "DELETE /v1/streams/{stream}/publisher",
-    "DELETE /v1/streams/{stream}/viewers",
-    "DELETE /v1/streams/{stream}/viewers/ban",
-    "GET /v1/assets/{id}/review/play",
-    "GET /v1/files",
-    "GET /v1/files/{file}",
-    "GET /v1/groups/{group}/bans",
-    "GET /v1/reports",
-    "PATCH /v1/accounts/{user}/state",
-    "PATCH /v1/rooms/{room}/door",
-    "PATCH /v1/rooms/{room}/visitors/{identity}",
-    "POST /v1/conversations/{conversation}/messages/{seq}/withdraw",
-    "POST /v1/groups/{group}/members/remove",
-    "POST /v1/reports/{id}/review",
-    "POST /v1/rooms/{room}/live/deletions",
-    "PUT /v1/assets/{id}/review",
-    "PUT /v1/groups/{group}/bans/{user}",
-    "PUT /v1/groups/{group}/mutes/{user}",
-    "PUT /v1/rooms/{room}/live/restraints",
-    "PUT /v1/streams/{stream}/ban",
-    "PUT /v1/streams/{stream}/viewers/ban",
-    "RoomService/DeleteRoom",
-    "RoomService/MutePublishedTrack",
-    "RoomService/RemoveParticipant",
+/// Looking at what people have uploaded or reported, and stopping people and content.
+const MODERATOR: &[(&str, Grants)] = &[
+    ("DELETE /v1/assets/{id}/review", REVIEW_ASSETS),
+    ("DELETE /v1/files/{file}", CHAT),
+    ("DELETE /v1/groups/{group}", CHAT),
+    ("DELETE /v1/groups/{group}/bans/{user}", CHAT),
+    ("DELETE /v1/rooms/{room}/invite-links/{role}", EVERY_ROOM),
+    ("DELETE /v1/rooms/{room}/links/{id}", EVERY_ROOM),
+    ("DELETE /v1/rooms/{room}/notes/{id}", EVERY_ROOM),
+    ("DELETE /v1/sessions", CHAT),
+    ("DELETE /v1/sessions/{session}", CHAT),
+    ("DELETE /v1/streams/{stream}/ban", STREAMS),
+    ("DELETE /v1/streams/{stream}/publisher", STREAMS),
+    ("DELETE /v1/streams/{stream}/viewers", STREAMS),
+    ("DELETE /v1/streams/{stream}/viewers/ban", STREAMS),
+    ("GET /v1/assets/{id}/review/play", REVIEW_ASSETS),
+    ("GET /v1/files", CHAT),
+    ("GET /v1/files/{file}", CHAT),
+    ("GET /v1/groups/{group}/bans", CHAT),
+    ("GET /v1/reports", CHAT),
+    ("PATCH /v1/accounts/{user}/state", CHAT),
+    ("PATCH /v1/rooms/{room}/door", EVERY_ROOM),
+    ("PATCH /v1/rooms/{room}/visitors/{identity}", EVERY_ROOM),
+    ("POST /v1/conversations/{conversation}/messages/{seq}/withdraw", CHAT),
+    ("POST /v1/groups/{group}/members/remove", CHAT),
+    ("POST /v1/reports/{id}/review", CHAT),
+    ("POST /v1/rooms/{room}/live/deletions", CHAT),
+    ("PUT /v1/assets/{id}/review", REVIEW_ASSETS),
+    ("PUT /v1/groups/{group}/bans/{user}", CHAT),
+    ("PUT /v1/groups/{group}/mutes/{user}", CHAT),
+    ("PUT /v1/rooms/{room}/live/restraints", CHAT),
+    ("PUT /v1/streams/{stream}/ban", STREAMS),
+    ("PUT /v1/streams/{stream}/viewers/ban", STREAMS),
+    ("RoomService/DeleteRoom", CLOSE_ROOMS),
+    ("RoomService/MutePublishedTrack", EVERY_ROOM),
+    ("RoomService/RemoveParticipant", EVERY_ROOM),
 ];
 
 /// The name of what a request asks for: its method and route, or a method of the server API, as
@@ -119,13 +142,11 @@ pub(crate) fn action(parts: &Parts) -> Option<String> {
     method.strip_prefix("livekit.").map(str::to_owned)
 }
 
-/// The lowest role that may take an action.
-pub(crate) fn role_needed(action: &str) -> Role {
-    if VIEWER.contains(&action) {
-        Role::Viewer
-    } else if MODERATOR.contains(&action) {
-        Role::Moderator
-    } else {
-        Role::Admin
-    }
+/// The lowest role that may take an action, and the grants that the action needs.
+pub(crate) fn needs_of(action: &str) -> (Role, Grants) {
+    let lists = [(Role::Viewer, VIEWER), (Role::Moderator, MODERATOR)];
+    let listed = lists.into_iter().find_map(|(role, list)| {
+        list.iter().find(|(listed, _)| *listed == action).map(|(_, grants)| (role, *grants))
+    });
+    listed.unwrap_or((Role::Admin, ADMIN_GRANTS))
 }

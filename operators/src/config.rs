@@ -3,7 +3,7 @@
 use std::{fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use state_machine::operators::Role;
+use state_machine::operators::{ProviderClaims, Role};
 use url::{Host, Url};
 
 /// The longest session: 30 days.
@@ -66,6 +66,20 @@ impl Default for OidcConfig {
             groups: RoleMembers::default(),
             users: RoleMembers::default(),
         }
+    }
+}
+
+impl OidcConfig {
+    /// The role of somebody of whom the provider has said this.
+    pub(crate) fn role_of(&self, subject: &str, claims: &ProviderClaims) -> Option<Role> {
+        let by_group = self.groups.highest(|group| {
+            claims.groups_claim == self.groups_claim && claims.groups.iter().any(|own| own == group)
+        });
+        let by_name = self.users.highest(|user| {
+            user == subject
+                || claims.email.as_ref().is_some_and(|email| email.eq_ignore_ascii_case(user))
+        });
+        by_group.max(by_name)
     }
 }
 

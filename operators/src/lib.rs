@@ -2,8 +2,8 @@
 //!
 //! No other service knows of operators. A session's token is no JWT, so every handler refuses it.
 //! The middleware in front of all routes looks the session up, holds its role against the route,
-//! and only then passes the request on, with a token of an API key that never leaves the cluster.
-//! The same middleware writes the trail.
+//! and only then passes the request on, with a token that never leaves the cluster. For the lower
+//! roles it has only the grants of that route. The same middleware writes the trail.
 //!
 //! Codemap: `middleware`; `access` which role a route needs; `session` tokens and their look-up;
 //! `sign_in` and `accounts` the endpoints; [`oidc`] the identity provider; `trail` what is
@@ -22,13 +22,19 @@ use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use axum::Router;
 use im_server::Hasher;
+use parking_lot::Mutex;
+use platform_auth::Reloadable;
 use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
+use tokio::task::AbortHandle;
 
 pub use self::{
     config::{ConfigError, OperatorsConfig},
     trail::TrailNote,
 };
-use self::{oidc::Provider, trail::Recorder};
+use self::{
+    oidc::{Provider, RoleRules},
+    trail::Recorder,
+};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -46,6 +52,9 @@ struct Parts {
     /// Attempts to sign in.
     attempts: RequestLimits,
     provider: Option<Provider>,
+    role_rules: Reloadable<RoleRules>,
+    /// The task that brings stored roles down to `role_rules`.
+    demoting: Mutex<Option<AbortHandle>>,
     recorder: Arc<Recorder>,
 }
 
@@ -65,15 +74,40 @@ impl OperatorService {
     pub fn start(config: &OperatorsConfig, api: &ApiState) -> Result<Self, reqwest::Error> {
         let has_provider = !config.oidc.issuer.is_empty();
         let provider = has_provider.then(|| Provider::new(config.oidc.clone())).transpose()?;
+        let role_rules = RoleRules { config: config.oidc.clone(), since: api.log.log_time() };
 
-        Ok(Self(Shared(Arc::new(Parts {
+        let service = Self(Shared(Arc::new(Parts {
             api: api.clone(),
             session_lifetime: Duration::from_hours(config.session_h.into()),
             hasher: Hasher::new(1),
             attempts: RequestLimits::default(),
             provider,
+            role_rules: Reloadable::new(role_rules),
+            demoting: Mutex::default(),
             recorder: Recorder::start(api.log.clone(), config.trail_retention()),
-        }))))
+        })));
+        service.demote_outdated();
+        Ok(service)
+    }
+
+    /// Takes who has which role from a new configuration, if that is for the same provider.
+    pub fn reload(&self, config: &OperatorsConfig) {
+        if config.oidc.issuer == self.0.role_rules.get().config.issuer {
+            let since = self.0.api.log.log_time();
+            self.0.role_rules.set(RoleRules { config: config.oidc.clone(), since });
+            self.demote_outdated();
+        }
+    }
+
+    fn demote_outdated(&self) {
+        let task = tokio::spawn(oidc::demote_outdated(self.0.clone()));
+        self.replace_demoting(Some(task.abort_handle()));
+    }
+
+    fn replace_demoting(&self, task: Option<AbortHandle>) {
+        if let Some(earlier) = std::mem::replace(&mut *self.0.demoting.lock(), task) {
+            earlier.abort();
+        }
     }
 
     /// The REST API of operators, their sessions and the trail.
@@ -90,6 +124,7 @@ impl OperatorService {
 
     /// Writes the entries of the trail that wait for their batch.
     pub async fn stop(&self) {
+        self.replace_demoting(None);
         self.0.recorder.flush().await;
     }
 }

@@ -6,15 +6,19 @@ use axum::{
     middleware::Next,
     response::{IntoResponse as _, Response},
 };
-use platform_auth::{Token, VideoGrant};
-use platform_http::{Error, handoff::Origin};
+use platform_auth::{
+    KeyGrant, Token, VideoGrant,
+    lineage::{Lineage, OperatorSource},
+};
+use platform_http::{Error, LowerRole, client_address, handoff::Origin, rate_limit::network_of};
 use proto::error::{ErrorCode, NodeError};
-use state_machine::trail::Actor;
+use state_machine::{operators::Role, trail::ActorKind};
 
 use crate::{
-    Shared, access,
+    Shared,
+    access::{self, Grants},
     session::{self, SignedIn},
-    trail::{self, PendingEntry},
+    trail::{self, Author, PendingEntry},
 };
 
 /// How long the token that stands in for a session is valid. Handlers verify it when they begin,
@@ -22,7 +26,7 @@ use crate::{
 const STAND_IN_VALID_S: u64 = 60;
 
 pub(crate) async fn handle(State(shared): State<Shared>, request: Request, next: Next) -> Response {
-    let (mut parts, body) = request.into_parts();
+    let (mut parts, mut body) = request.into_parts();
 
     // The node that forwards a request has done all this.
     let is_forwarded = matches!(parts.extensions.get::<Origin>(), Some(Origin::Node));
@@ -30,23 +34,25 @@ pub(crate) async fn handle(State(shared): State<Shared>, request: Request, next:
         return next.run(Request::from_parts(parts, body)).await;
     };
 
-    let signed_in = match session_token(&parts) {
+    let session = match session_token(&parts) {
         Some(token) => match session::find(&shared, token).await {
-            Ok(signed_in) => Some(signed_in),
+            Ok(session) => Some(session),
             Err(error) => return error.into_response(),
         },
         None => None,
     };
 
-    let actor = recorded_actor(&shared, &parts, &action, signed_in.as_ref());
-    let entry = match actor {
-        Some(actor) => {
-            Some(PendingEntry::begin(&shared.recorder, &mut parts, &action, actor).await)
-        }
+    let signed_in = session.as_ref().map(|(signed_in, _)| signed_in);
+    let entry = match recorded_author(&shared, &parts, &action, signed_in) {
+        Some(author) => Some(
+            PendingEntry::begin(&shared.recorder, &mut parts, &mut body, &action, author).await,
+        ),
         None => None,
     };
 
-    let admitted = signed_in.map(|signed_in| admit(&shared, &mut parts, &action, signed_in));
+    let admitted = session.map(|(signed_in, rights_since_s)| {
+        admit(&shared, &mut parts, &action, signed_in, rights_since_s)
+    });
     let response = match admitted {
         Some(Err(error)) => error.into_response(),
         Some(Ok(())) | None => next.run(Request::from_parts(parts, body)).await,
@@ -68,24 +74,34 @@ fn session_token(parts: &Parts) -> Option<&str> {
 }
 
 /// Who makes a request that belongs in the trail.
-fn recorded_actor(
+fn recorded_author(
     shared: &Shared,
     parts: &Parts,
     action: &str,
     signed_in: Option<&SignedIn>,
-) -> Option<Actor> {
+) -> Option<Author> {
     if trail::is_sign_in(action) {
-        return Some(trail::anonymous_actor(String::new()));
+        let owner = network_of(client_address::address(&parts.extensions)).to_string();
+        return Some(Author { actor: trail::anonymous_actor(String::new()), owner });
+    }
+    let is_change = trail::is_change(action);
+    if !is_change && !trail::is_private_read(action) {
+        return None;
     }
     if let Some(SignedIn { operator, .. }) = signed_in {
-        return trail::is_change(action).then(|| trail::operator_actor(operator));
+        return Some(Author {
+            actor: trail::operator_actor(operator),
+            owner: operator.name.clone(),
+        });
     }
-    if !trail::is_change(action) || trail::is_traffic(action) {
+    if trail::is_traffic(action) {
         return None;
     }
 
+    // Back ends read for their users all day.
     let credentials = shared.api.authenticator.credentials(&parts.headers, parts.uri.query());
-    trail::token_actor(&credentials.verify().ok()?)
+    let author = trail::token_author(&credentials.verify().ok()?)?;
+    (is_change || author.actor.kind == ActorKind::AdminToken).then_some(author)
 }
 
 /// Checks the role, and gives the request the token that its handler asks for.
@@ -94,9 +110,10 @@ fn admit(
     parts: &mut Parts,
     action: &str,
     signed_in: SignedIn,
+    rights_since_s: u64,
 ) -> Result<(), Error> {
     let role = signed_in.operator.role;
-    let needed = access::role_needed(action);
+    let (needed, grants) = access::needs_of(action);
     if role < needed {
         let message =
             format!("this needs the role {}, and yours is {}", needed.name(), role.name());
@@ -104,8 +121,15 @@ fn admit(
     }
 
     let expires_at_s = shared.api.clock.now().as_secs() + STAND_IN_VALID_S;
-    let token = shared.api.keys.sign(None, &stand_in(&signed_in.operator.name, expires_at_s));
-    let token = token.map_err(|error| {
+    let with = |grants| stand_in(&signed_in.operator.name, grants, rights_since_s, expires_at_s);
+    let mut token = with(access::ADMIN_GRANTS);
+    // The key decides whose library is shown, so all roles use the same.
+    let key = shared.api.keys.signer_of(&token);
+    if role < Role::Admin {
+        token = with(grants);
+        parts.extensions.insert(LowerRole);
+    }
+    let token = shared.api.keys.sign(key.as_deref(), &token).map_err(|error| {
         let message = format!("operators need an API key that may sign every grant: {error}");
         NodeError::new(ErrorCode::KeyNotPermitted, message)
     })?;
@@ -116,21 +140,37 @@ fn admit(
     Ok(())
 }
 
-/// The grants of the console. The identity gives each operator a rate limit of its own, and names
-/// it in the log.
-fn stand_in(name: &str, expires_at_s: u64) -> Token {
+/// The token of one request. The identity gives each operator a rate limit of its own, and names it
+/// in the log.
+///
+/// Its source is dated when the operator's present rights began, not by this node's clock. So it is
+/// older than the next loss of rights and younger than the last, also within one second.
+fn stand_in(name: &str, grants: Grants, rights_since_s: u64, expires_at_s: u64) -> Token {
+    let has = |grant: KeyGrant| grants.contains(&grant).then_some(true);
     let video = VideoGrant {
-        room_create: Some(true),
-        room_list: Some(true),
-        room_admin: Some(true),
-        room_record: Some(true),
+        room_create: has(KeyGrant::RoomCreate),
+        room_list: has(KeyGrant::RoomList),
+        room_admin: has(KeyGrant::RoomAdmin),
+        room_record: has(KeyGrant::RoomRecord),
         ..VideoGrant::default()
     };
-    Token {
+    let mut token = Token {
         sub: name.to_owned(),
         exp: Some(expires_at_s),
         video: Some(video),
-        other: ["nodeAdmin", "imAdmin"].map(|claim| (claim.to_owned(), true.into())).into(),
         ..Token::default()
+    };
+
+    // The name of a grant outside `video` is its claim, with the value after a colon.
+    for grant in grants {
+        if let Some((claim, right)) = grant.name().split_once(':') {
+            token.other.insert(claim.to_owned(), right.into());
+        } else if matches!(grant, KeyGrant::NodeAdmin | KeyGrant::ImAdmin) {
+            token.other.insert(grant.name().to_owned(), true.into());
+        }
     }
+
+    // The invite links that the operator makes inherit this.
+    let operator = Some(OperatorSource { name: name.to_owned(), since_s: rights_since_s });
+    token.with_lineage(&Lineage { operator, ..Lineage::default() })
 }

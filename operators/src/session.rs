@@ -5,9 +5,9 @@ use axum::http::request::Parts;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use im_core::wire::pb;
 use platform_http::Error;
-use proto::{error::ErrorCode, time::LogTime};
+use proto::{error::ErrorCode, level::Level, time::LogTime};
 use state_machine::operators::{
-    self, Command, Credential, Operator, Operators, Role, SessionDigest, SignIn,
+    self, Command, Credential, Operator, ProviderClaims, Role, SessionDigest, SignIn,
 };
 
 use crate::{Shared, TrailNote, accounts, trail};
@@ -34,18 +34,23 @@ impl SignedIn {
     }
 }
 
-/// Begins a session for somebody whose credential was checked; `role` is what a provider gives.
+/// Begins a session for somebody whose credential was checked; `vouched` is what a provider says.
 pub(crate) async fn begin(
     shared: &Shared,
     name: String,
     credential: Credential,
-    role: Option<Role>,
+    vouched: Option<(Role, ProviderClaims)>,
     request: &Parts,
 ) -> Result<pb::OperatorSession, Error> {
     let secret = random_secret();
     let digest = sha256(&secret);
+    let (role, claims) = vouched.unzip();
     let sign_in = SignIn { name, credential, role, digest, lifetime: shared.session_lifetime };
-    let operator = accounts::submit_addition(shared, &Command::SignIn(sign_in)).await?;
+    let command = match claims.filter(|_| shared.api.log.level() >= Level::RELEASE_0_4) {
+        Some(claims) => Command::SignInAtProvider(sign_in, claims),
+        None => Command::SignIn(sign_in),
+    };
+    let operator = accounts::submit_addition(shared, &command).await?;
     TrailNote::set_actor(&request.extensions, trail::operator_actor(&operator));
 
     let token = format!("{TOKEN_PREFIX}{}.{secret}", URL_SAFE_NO_PAD.encode(&operator.name));
@@ -53,16 +58,8 @@ pub(crate) async fn begin(
     Ok(pb::OperatorSession { token, ..session })
 }
 
-/// Ends the sessions of the operator with this credential, if there are any.
-pub(crate) async fn end_all(shared: &Shared, credential: Credential) -> Result<(), Error> {
-    match shared.api.submit::<Operators>(&Command::SignOutEverywhere(credential)).await {
-        Err(error) if error.code() != ErrorCode::NotFound => Err(error),
-        Ok(_) | Err(_) => Ok(()),
-    }
-}
-
-/// The session of a token.
-pub(crate) async fn find(shared: &Shared, token: &str) -> Result<SignedIn, Error> {
+/// The session of a token, and the second from which its operator's rights are unbroken.
+pub(crate) async fn find(shared: &Shared, token: &str) -> Result<(SignedIn, u64), Error> {
     let (name, digest) = parse(token).ok_or(ErrorCode::OperatorSessionEnded)?;
     let log = &shared.api.log;
 
@@ -70,10 +67,21 @@ pub(crate) async fn find(shared: &Shared, token: &str) -> Result<SignedIn, Error
     // knows: nothing can have been changed, or this node can change nothing, and the console is
     // needed most then.
     log.try_catch_up().await;
-    let operator = log.read(move |rows| operators::find(rows, &name)).await?;
+
+    // Before the row: a loss of rights between the two then ends the session, and goes not unseen.
+    let rights_since_s = log.state().operators.rights_since_s(&name);
+    let rights_since_s = rights_since_s.ok_or(ErrorCode::OperatorSessionEnded)?;
+
+    let rules = shared.role_rules.get();
+    let read = log.read(move |rows| {
+        let operator = operators::find(rows, &name);
+        operator.filter(|operator| rules.role_of(rows, operator) >= Some(operator.role))
+    });
+    let operator = read.await?;
 
     let operator = operator.filter(|operator| operator.session(&digest, log.log_time()).is_some());
-    Ok(SignedIn { operator: operator.ok_or(ErrorCode::OperatorSessionEnded)?, digest })
+    let operator = operator.ok_or(ErrorCode::OperatorSessionEnded)?;
+    Ok((SignedIn { operator, digest }, rights_since_s))
 }
 
 fn parse(token: &str) -> Option<(String, SessionDigest)> {

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use crate::{
     Shared, TrailNote,
     accounts::{authorize, authorized_body, hash, stored_name},
-    oidc::{Provider, Ticket},
+    oidc::{self, Person, Provider, Ticket},
     session::{self, SignedIn},
     trail,
 };
@@ -153,17 +153,39 @@ async fn finish_oidc(
     }
 
     let now_s = shared.api.clock.now().as_secs();
-    let person = provider(&shared)?.redeem(&ticket, &finish.code, now_s).await?;
+    let rules = shared.role_rules.get();
+    let person = provider(&shared)?.redeem(&ticket, &finish.code, &rules.config, now_s).await?;
     let name = stored_name(&person.name);
     TrailNote::set_actor(&parts.extensions, trail::anonymous_actor(name.clone()));
 
+    if person.has_withheld_groups && rules.config.groups.highest(|_| true) > person.role {
+        check_needs_no_groups(&shared, &person).await?;
+    }
     let Some(role) = person.role else {
         // A role that the provider has taken away must not live on in earlier sessions.
-        session::end_all(&shared, person.credential).await?;
+        oidc::demote(&shared, person.credential, None).await?;
         let message = format!("{name} has no role in this console: {}", person.grounds);
         return Err(NodeError::new(ErrorCode::SignInRefused, message).into());
     };
-    Ok(Json(session::begin(&shared, name, person.credential, Some(role), &parts).await?))
+    let vouched = Some((role, person.claims));
+    Ok(Json(session::begin(&shared, name, person.credential, vouched, &parts).await?))
+}
+
+/// Fails the sign-in of somebody whose groups are unknown, unless `users` gives them a role that is
+/// no lower than the one they have. They keep that role and their sessions.
+async fn check_needs_no_groups(shared: &Shared, person: &Person) -> Result<(), Error> {
+    let all = shared.api.log.read(operators::all).await?;
+    let known = all.iter().find(|operator| operator.credential == person.credential);
+    if person.role.is_some() && person.role >= known.map(|operator| operator.role) {
+        return Ok(());
+    }
+
+    let message = format!(
+        "the identity provider left out the claim {:?}, as Microsoft Entra ID does for more than \
+         200 groups: have it send only the groups that are assigned to the application",
+        person.claims.groups_claim,
+    );
+    Err(NodeError::new(ErrorCode::ProviderFailed, message).into())
 }
 
 async fn show(

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use axum::{
     extract::{FromRef, FromRequest, FromRequestParts, Request},
     http::request::Parts,
+    response::Response,
 };
 use media_model::{FieldError, json};
-use platform_http::{Caller, Error};
-use serde::de::DeserializeOwned;
+use platform_http::{Caller, Error, LowerRole};
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use crate::{MediaContext, Scope, id};
+use crate::{MediaContext, Scope, id, response};
 
 /// The values of a token's claim `library`. Each includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
@@ -83,6 +84,46 @@ impl LibraryRequest {
     /// A wrong value or an unknown field is refused by name.
     pub fn body<T: DeserializeOwned>(&self) -> Result<T, Error> {
         json::read(&self.fields).map_err(invalid)
+    }
+
+    /// The body as a change of `present`. A field that it leaves out stays, and null resets one.
+    ///
+    /// # Errors
+    /// As [`Self::body`].
+    pub fn body_over<T: Serialize + DeserializeOwned>(
+        &self,
+        present: &T,
+    ) -> Result<T, Error> {
+        let mut whole = serde_json::to_value(present).map_err(|_| Error::Internal)?;
+        if let Some(kept) = whole.as_object_mut() {
+            kept.retain(|field, _| !self.has_field(field));
+        }
+        json::merge(&mut whole, &self.fields);
+        json::read(&whole).map_err(invalid)
+    }
+
+    /// Whether the body names a field, in any spelling and with any value.
+    #[must_use]
+    pub fn has_field(&self, field: &str) -> bool {
+        let mut names = self.fields.as_object().into_iter().flat_map(serde_json::Map::keys);
+        names.any(|name| json::is_same_name(name, field))
+    }
+
+    /// Whether it comes from an operator who is no admin.
+    #[must_use]
+    pub fn is_of_lower_role(&self) -> bool {
+        LowerRole::is_of(&self.parts)
+    }
+
+    /// 200 with a body that has URLs as somebody gave them. Those of inputs and callbacks may be
+    /// signed, so a lower role sees only their hosts.
+    #[must_use]
+    pub fn answer_with_urls(&self, body: &impl Serialize) -> Response {
+        if self.is_of_lower_role() {
+            response::with_masked_urls(body)
+        } else {
+            response::json(body)
+        }
     }
 
     /// The query parameters that are `known`.

@@ -18,6 +18,31 @@ pub fn json(body: &impl Serialize) -> Response {
     Json(body).into_response()
 }
 
+/// 200 with a body in which each URL has only its scheme and host.
+pub(crate) fn with_masked_urls(body: &impl Serialize) -> Response {
+    let Ok(mut body) = serde_json::to_value(body) else {
+        return platform_http::Error::Internal.into_response();
+    };
+    mask_urls(&mut body);
+    json(&body)
+}
+
+fn mask_urls(value: &mut Value) {
+    match value {
+        Value::Object(fields) => fields.values_mut().for_each(mask_urls),
+        Value::Array(items) => items.iter_mut().for_each(mask_urls),
+        // The message of a fault may quote a URL. What follows one may be a part of it.
+        Value::String(text) => {
+            if let Some((before, rest)) = text.split_once("://") {
+                let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+                let host = authority.rsplit('@').next().unwrap_or_default();
+                *text = format!("{before}://{host}/***");
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
 /// 201 with a body.
 pub fn created(body: &impl Serialize) -> Response {
     (StatusCode::CREATED, Json(body)).into_response()

@@ -9,7 +9,11 @@ use media_api::{
     Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, invalid, json, schemas,
 };
 use media_library::{AssetRecord, Change};
-use media_model::{asset::PlaybackUrls, encryption::Encryption, unit::Seconds};
+use media_model::{
+    asset::{AssetSource, PlaybackUrls},
+    encryption::Encryption,
+    unit::Seconds,
+};
 use proto::error::{ErrorCode, NodeError};
 
 use crate::{
@@ -60,7 +64,7 @@ const ENCRYPT: Operation = Operation::new(
     ("PUT", ENCRYPTION),
     Some("Encryption"),
     "Encryption",
-    "Encrypts an asset's playback from now on. A key server is asked at once.",
+    "Encrypts an asset's playback from now on; absent fields are unchanged. A key server is asked at once.",
 );
 const DECRYPT: Operation =
     Operation::new(("DELETE", ENCRYPTION), None, "", "Ends the encryption of an asset's playback.");
@@ -118,6 +122,7 @@ async fn play(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let record = find(&playback, &request, Right::Read, &id).await?;
+    check_may_hear(&request, &record)?;
     signed_urls(&playback, &request, &record, Gate::sign)
 }
 
@@ -127,7 +132,19 @@ async fn preview(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let record = find(&playback, &request, Right::Write, &id).await?;
+    if record.asset.review.is_none() {
+        check_may_hear(&request, &record)?;
+    }
     signed_urls(&playback, &request, &record, Gate::sign_preview)
+}
+
+/// Of the operators, only admins listen to recorded calls.
+fn check_may_hear(request: &LibraryRequest, record: &AssetRecord) -> Result<(), Error> {
+    if request.is_of_lower_role() && record.asset.source == AssetSource::Call {
+        let message = "the recording of a call needs the role admin";
+        return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
+    }
+    Ok(())
 }
 
 fn signed_urls(
@@ -143,6 +160,13 @@ fn signed_urls(
             Some(Ok(_)) => return Err(Error::field("seconds", "must be at least 1")),
             Some(Err(error)) => return Err(Error::field("seconds", error)),
         };
+    // A signature cannot be taken back when its operator is removed.
+    if request.is_of_lower_role() && seconds > usual_lifetime_s(record) {
+        let message =
+            format!("seconds: more than {} need the role admin", usual_lifetime_s(record));
+        return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
+    }
+
     let pass = sign(&playback.gate(), &record.asset.id, playback.now_s() + seconds);
     Ok(json(&urls::playback_urls(record, &pass, &playback.base_url())?))
 }
@@ -171,13 +195,25 @@ async fn show(
     Ok(json(&encryption::shown(&encryption)))
 }
 
+/// Keys come from one place, so a request that names a place takes them from the others.
+fn without_other_keys(present: Encryption, given: &Encryption) -> Encryption {
+    if given.key.is_some() {
+        Encryption { key_server: None, key_number: None, ..present }
+    } else if given.key_server.is_some() || given.key_number.is_some() {
+        Encryption { key: None, key_url: None, ..present }
+    } else {
+        present
+    }
+}
+
 async fn encrypt(
     State(playback): State<Playback>,
     PathParameters(id): PathParameters<String>,
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let mut record = find(&playback, &request, Right::Write, &id).await?;
-    let wanted: Encryption = request.body()?;
+    let present = record.encryption.take().unwrap_or_default();
+    let wanted = request.body_over(&without_other_keys(present, &request.body()?))?;
     encryption::check(&wanted).map_err(invalid)?;
     let shown = encryption::shown(&wanted);
     record.encryption = Some(wanted);

@@ -28,6 +28,9 @@ const RELOADABLE: &[&str] = &[
     "live.pull_private_networks",
     "live.push",
     "log.level",
+    "operators.oidc.groups",
+    "operators.oidc.groups_claim",
+    "operators.oidc.users",
     "push",
     "room",
     "sms",
@@ -49,6 +52,11 @@ impl Config {
     pub(crate) fn can_reload(&self, key: &str, next: &Self) -> bool {
         if key.starts_with("tls.") {
             return self.tls.is_enabled() && next.tls.is_enabled() && !TLS_LISTENERS.contains(&key);
+        }
+        // Roles that are meant for another provider wait with it.
+        if key.starts_with("operators.") && self.operators.oidc.issuer != next.operators.oidc.issuer
+        {
+            return false;
         }
         is_among(key, RELOADABLE)
     }

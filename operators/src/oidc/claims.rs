@@ -3,7 +3,7 @@
 use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation, jwk::Jwk};
 use platform_auth::LEEWAY_S;
 use serde_json::{Map, Value};
-use state_machine::operators::{Credential, Role};
+use state_machine::operators::{Credential, ProviderClaims, Role};
 
 use crate::config::OidcConfig;
 
@@ -12,6 +12,10 @@ const SUBJECT_BYTES_MAX: usize = 255;
 /// The claims that say whether `email` is verified; the first that is there counts. Microsoft Entra
 /// ID never sends the standard's, and has its own.
 const VERIFIED_FLAGS: [&str; 2] = ["email_verified", "xms_edov"];
+/// Google documents that its tokens may name it without the scheme.
+const GOOGLE_ISSUERS: (&str, &str) = ("https://accounts.google.com", "accounts.google.com");
+/// The most bytes that are kept of the groups of one person which give no role today.
+const OTHER_GROUPS_BYTES_MAX: usize = 8_192;
 
 /// What a provider says about a person.
 pub type Claims = Map<String, Value>;
@@ -35,6 +39,10 @@ pub(crate) struct Person {
     pub(crate) name: String,
     pub(crate) credential: Credential,
     pub(crate) role: Option<Role>,
+    /// What the role follows from, beside the subject.
+    pub(crate) claims: ProviderClaims,
+    /// Whether the provider says that there are groups, and does not name them.
+    pub(crate) has_withheld_groups: bool,
     /// The highest role that depends on claims which the provider has left out.
     pub(super) undecided_role: Option<Role>,
     /// What the role was decided by, for somebody who is refused and has to tell an admin.
@@ -51,7 +59,7 @@ pub fn verify_id_token(
     keys: &[Value],
     expected: Expected<'_>,
 ) -> Result<Claims, &'static str> {
-    let claims = verify_signature(token, keys)?;
+    let claims = in_standard_form(verify_signature(token, keys)?);
     check_claims(&claims, expected)?;
     Ok(claims)
 }
@@ -80,8 +88,18 @@ fn verify_signature(token: &str, keys: &[Value]) -> Result<Claims, &'static str>
         .ok_or("is signed by none of the provider's keys")
 }
 
+/// Some providers write null or nothing for a claim that they lack, and a subject as a number.
+pub(super) fn in_standard_form(mut claims: Claims) -> Claims {
+    claims.retain(|_, value| !value.is_null() && *value != "");
+    if let Some(subject) = claims.get_mut("sub").filter(|subject| subject.is_u64()) {
+        *subject = subject.to_string().into();
+    }
+    claims
+}
+
 pub(super) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<(), &'static str> {
-    if text(claims, "iss") != Some(expected.issuer) {
+    let issuer = text(claims, "iss").unwrap_or_default();
+    if issuer != expected.issuer && (expected.issuer, issuer) != GOOGLE_ISSUERS {
         return Err("is of another issuer");
     }
 
@@ -96,8 +114,11 @@ pub(super) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<()
         return Err("is for another sign-in");
     }
 
-    let expires_at_s = claims.get("exp").and_then(Value::as_u64).unwrap_or(0);
-    if expected.now_s > expires_at_s.saturating_add(LEEWAY_S) {
+    // A date may have a fraction (RFC 7519 section 2), and some providers put it in quotes.
+    let expiry = claims.get("exp");
+    let expires_at_s = expiry.and_then(|exp| exp.as_f64().or_else(|| exp.as_str()?.parse().ok()));
+    let earliest_s = expected.now_s.saturating_sub(LEEWAY_S) as f64;
+    if !expires_at_s.is_some_and(|at_s| at_s.is_finite() && at_s >= earliest_s) {
         return Err("has expired; compare the clocks");
     }
     if !text(claims, "sub").is_some_and(|subject| (1..=SUBJECT_BYTES_MAX).contains(&subject.len()))
@@ -108,12 +129,14 @@ pub(super) fn check_claims(claims: &Claims, expected: Expected<'_>) -> Result<()
 }
 
 /// Adds what the UserInfo endpoint says of the same subject (section 5.3.2). The ID token prevails.
-pub(super) fn add_user_info(claims: &mut Claims, mut user_info: Claims) {
+pub(super) fn add_user_info(claims: &mut Claims, user_info: Claims) {
+    let mut user_info = in_standard_form(user_info);
     if user_info.get("sub") != claims.get("sub") {
         return;
     }
     // That one address is verified says nothing about another.
-    if claims.get("email").is_some_and(|email| Some(email) != user_info.get("email")) {
+    let address = |claims: &Claims| text(claims, "email").map(str::to_ascii_lowercase);
+    if claims.contains_key("email") && address(claims) != address(&user_info) {
         user_info.retain(|name, _| !VERIFIED_FLAGS.contains(&name.as_str()));
     }
     if !claims.contains_key("email") && user_info.contains_key("email") {
@@ -129,17 +152,17 @@ pub(super) fn add_user_info(claims: &mut Claims, mut user_info: Claims) {
 pub(super) fn person(claims: &Claims, config: &OidcConfig) -> Person {
     let subject = text(claims, "sub").unwrap_or_default();
 
-    // At some providers people can enter any address. Some write the flag as text.
+    // At some providers people can enter any address.
     let flag = VERIFIED_FLAGS.into_iter().find_map(|name| claims.get(name));
-    let is_verified = flag.is_some_and(|flag| *flag == true || *flag == "true");
-    let email = text(claims, "email").filter(|_| is_verified);
+    let email = text(claims, "email").filter(|_| flag.is_some_and(is_true));
 
     let groups_claim = nested(claims, &config.groups_claim);
-    let groups = texts(groups_claim);
-    let by_group = config.groups.highest(|group| groups.contains(&group));
-    let by_name = config.users.highest(|user| {
-        user == subject || email.is_some_and(|email| email.eq_ignore_ascii_case(user))
-    });
+    let kept = ProviderClaims {
+        email: email.map(str::to_owned),
+        groups_claim: config.groups_claim.clone(),
+        groups: kept_groups(group_names(groups_claim), config),
+    };
+    let has_withheld_groups = kept.groups.is_empty() && is_withheld(claims, &config.groups_claim);
 
     let by_untold_group = config.groups.highest(|_| groups_claim.is_none());
     let by_untold_address = config.users.highest(|user| flag.is_none() && user.contains('@'));
@@ -159,10 +182,62 @@ pub(super) fn person(claims: &Claims, config: &OidcConfig) -> Person {
             issuer: config.issuer.clone(),
             subject: subject.to_owned(),
         },
-        role: by_group.max(by_name),
+        role: config.role_of(subject, &kept),
+        claims: kept,
+        has_withheld_groups,
         undecided_role: by_untold_group.max(by_untold_address),
         grounds,
     }
+}
+
+/// Providers write a flag as `true`, `"true"`, `"True"`, `1` or `"1"`.
+fn is_true(flag: &Value) -> bool {
+    let is_true_text = |text: &str| text == "1" || text.eq_ignore_ascii_case("true");
+    *flag == true || *flag == 1 || flag.as_str().is_some_and(is_true_text)
+}
+
+/// The groups in a claim: a name or a number, a list of them, or as at Zitadel the keys of an
+/// object. A text is never split, because a name may have commas and spaces.
+fn group_names(claim: Option<&Value>) -> Vec<String> {
+    let name = |group: &Value| {
+        group.as_str().map(str::to_owned).or_else(|| group.as_u64().map(|id| id.to_string()))
+    };
+    let is_member = |value: &Value| {
+        *value == true || value.as_object().is_some_and(|details| !details.is_empty())
+    };
+    match claim {
+        Some(Value::Array(groups)) => groups.iter().filter_map(name).collect(),
+        Some(Value::Object(groups)) => groups
+            .iter()
+            .filter(|(_, value)| is_member(value))
+            .map(|(key, _)| key.clone())
+            .collect(),
+        other => other.and_then(name).into_iter().collect(),
+    }
+}
+
+/// The groups that give a role, and of the others as many as fit: a later configuration may name
+/// them.
+fn kept_groups(mut groups: Vec<String>, config: &OidcConfig) -> Vec<String> {
+    groups.sort_unstable();
+    groups.dedup();
+
+    let mut other_bytes = 0;
+    groups.retain(|group| {
+        if config.groups.highest(|listed| listed == group).is_some() {
+            return true;
+        }
+        other_bytes += group.len();
+        other_bytes <= OTHER_GROUPS_BYTES_MAX
+    });
+    groups
+}
+
+/// Whether a claim is elsewhere (section 5.6.2). Microsoft Entra ID says so of more than 200
+/// groups, in some tokens by `hasgroups`.
+fn is_withheld(claims: &Claims, name: &str) -> bool {
+    let is_distributed = claims.get("_claim_names").is_some_and(|names| names.get(name).is_some());
+    is_distributed || (name == "groups" && claims.get("hasgroups").is_some_and(is_true))
 }
 
 fn text<'a>(claims: &'a Claims, name: &str) -> Option<&'a str> {

@@ -5,10 +5,12 @@
 //! ticket, from which any node derives state, nonce and code verifier again. The provider's
 //! metadata and keys are fetched for each sign-in, which is rare, so they are never stale.
 //!
-//! Codemap: `provider` the requests; `claims` what is believed of their answers.
+//! Codemap: `provider` the requests; `claims` what is believed of their answers; `roles` what a
+//! changed configuration takes away.
 
 mod claims;
 mod provider;
+mod roles;
 #[cfg(test)]
 mod tests;
 
@@ -18,7 +20,11 @@ use platform_http::Error;
 use url::Url;
 
 pub use self::claims::{Claims, Expected, verify_id_token};
-pub(crate) use self::provider::Provider;
+pub(crate) use self::{
+    claims::Person,
+    provider::Provider,
+    roles::{RoleRules, demote, demote_outdated},
+};
 
 /// The length of [`crate::session::random_secret`].
 const TICKET_BYTES: usize = 43;

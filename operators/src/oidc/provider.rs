@@ -86,11 +86,13 @@ impl Provider {
         Ok(url)
     }
 
-    /// Exchanges the code that the browser came back with for the person who signed in.
+    /// Exchanges the code that the browser came back with for the person who signed in. `roles` is
+    /// the configuration after the latest reload.
     pub(crate) async fn redeem(
         &self,
         ticket: &Ticket,
         code: &str,
+        roles: &OidcConfig,
         now_s: u64,
     ) -> Result<Person, Error> {
         let metadata = self.discover().await?;
@@ -111,13 +113,13 @@ impl Provider {
                 Ok(user_info) => claims::add_user_info(&mut claims, user_info),
                 Err(error) => {
                     // A role that is too low would be stored, and end the person's other sessions.
-                    let person = claims::person(&claims, &self.config);
+                    let person = claims::person(&claims, roles);
                     let is_decided = person.role >= person.undecided_role;
                     return is_decided.then_some(person).ok_or(error);
                 }
             }
         }
-        Ok(claims::person(&claims, &self.config))
+        Ok(claims::person(&claims, roles))
     }
 
     async fn discover(&self) -> Result<Metadata, Error> {

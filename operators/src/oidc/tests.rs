@@ -7,7 +7,7 @@ use state_machine::operators::Role;
 
 use super::{
     Claims, Expected,
-    claims::{add_user_info, check_claims, person},
+    claims::{add_user_info, check_claims, in_standard_form, person},
     provider::form_encoded,
     verify_id_token,
 };
@@ -22,7 +22,7 @@ fn claims(changes: &Value) -> Claims {
         json!({ "iss": EXPECTED.issuer, "aud": "stoa", "nonce": "once", "exp": 1_000, "sub": "7" });
     let mut claims = valid.as_object().unwrap().clone();
     claims.extend(changes.as_object().unwrap().clone());
-    claims
+    in_standard_form(claims)
 }
 
 fn new_key() -> EncodingKey {
@@ -91,6 +91,29 @@ fn the_highest_role_counts_and_an_unverified_address_gives_none() {
     ] {
         let person = person(&claims(&changes), &config());
         assert_eq!((person.name.as_str(), person.role), (name, role), "{changes}");
+    }
+}
+
+#[test]
+fn claims_count_in_the_forms_of_common_providers_and_doubtful_ones_give_nothing() {
+    let role = |changes: Value| person(&claims(&changes), &config()).role;
+    let with_flag = |flag: &Value| {
+        role(json!({ "email": "lead@example.org", "email_verified": null, "xms_edov": flag }))
+    };
+    for flag in [json!("1"), json!(1), json!("True")] {
+        assert_eq!(with_flag(&flag), Some(Role::Admin), "{flag}");
+    }
+    for flag in [json!("0"), json!(2), json!("false"), json!([true])] {
+        assert_eq!(with_flag(&flag), None, "{flag}");
+    }
+
+    let by_organisation = json!({ "realm.roles": { "support": { "17": "example.org" } } });
+    assert_eq!(role(by_organisation), Some(Role::Moderator));
+    for groups in [json!({ "support": false }), json!("staff,support"), json!([["support"]])] {
+        assert_eq!(role(json!({ "realm.roles": groups })), None, "{groups}");
+    }
+    for dated in [json!({ "exp": 1_000.5, "sub": 7 }), json!({ "exp": "1000" })] {
+        assert_eq!(check_claims(&claims(&dated), EXPECTED), Ok(()), "{dated}");
     }
 }
 

@@ -1,7 +1,9 @@
 //! The trail on one node: which requests are recorded, and as whose.
 //!
-//! Codemap: `pending` the entry of a request under way; `recorder` batches; `rest` the endpoint.
+//! Codemap: `pending` the entry of a request under way; `decisions` what it keeps of a body;
+//! `recorder` batches; `rest` the endpoint.
 
+mod decisions;
 mod pending;
 mod recorder;
 mod rest;
@@ -19,6 +21,27 @@ pub(crate) use self::{pending::PendingEntry, recorder::Recorder, rest::endpoints
 
 /// Actions that change nothing, and take all data away.
 const EXPORTS: &[&str] = &["GET /v1/backup"];
+
+/// What the actions begin with that show private messages or files, or hand out links to them.
+const PRIVATE_READS: &[&str] = &[
+    "GET /v1/assets/{id}/files/{file}/content",
+    "GET /v1/assets/{id}/play",
+    "GET /v1/assets/{id}/review/play",
+    "GET /v1/conversations",
+    "GET /v1/files/{file}",
+    "GET /v1/friends/requests",
+    "GET /v1/recordings/{name}",
+    "GET /v1/reports",
+    "GET /v1/rooms/{room}/board/",
+    "GET /v1/scheduled",
+    "GET /v1/search",
+    "GET /v1/sms/messages",
+    "GET /v1/storage/objects/",
+    "GET /v1/sync",
+    "GET /v1/threads",
+];
+/// The list of files, whose route begins others that show only figures.
+const FILE_LIST: &str = "GET /v1/files";
 
 /// What applications do all day on behalf of their users. It would bury everything else, so it is
 /// recorded only where an operator does it.
@@ -49,6 +72,13 @@ const TRAFFIC: &[&str] = &[
 const USERS_GRANTS: [KeyGrant; 5] =
     [KeyGrant::RoomJoin, KeyGrant::RoomList, KeyGrant::Agent, KeyGrant::Im, KeyGrant::LibraryRead];
 
+/// Who makes a request that is recorded.
+pub(crate) struct Author {
+    pub(crate) actor: Actor,
+    /// Whom the entry counts against when the trail is full.
+    pub(crate) owner: String,
+}
+
 /// Whether an action does more than look.
 pub(crate) fn is_change(action: &str) -> bool {
     let is_look = match action.split_once(' ') {
@@ -56,6 +86,10 @@ pub(crate) fn is_change(action: &str) -> bool {
         None => action.contains("/List") || action.contains("/Get"),
     };
     !is_look || EXPORTS.contains(&action)
+}
+
+pub(crate) fn is_private_read(action: &str) -> bool {
+    action == FILE_LIST || PRIVATE_READS.iter().any(|read| action.starts_with(read))
 }
 
 pub(crate) fn is_traffic(action: &str) -> bool {
@@ -77,7 +111,7 @@ pub(crate) const fn anonymous_actor(name: String) -> Actor {
 }
 
 /// The bearer of a token; `None`: it is an ordinary user's.
-pub(crate) fn token_actor(caller: &Caller) -> Option<Actor> {
+pub(crate) fn token_author(caller: &Caller) -> Option<Author> {
     let mut grants = KeyGrant::ALL.into_iter().filter(|grant| grant.is_claimed_by(&caller.token));
     if grants.all(|grant| USERS_GRANTS.contains(&grant)) {
         return None;
@@ -93,5 +127,11 @@ pub(crate) fn token_actor(caller: &Caller) -> Option<Actor> {
         ActorKind::BackEnd
     };
     let name = caller.identity.as_ref().map(ToString::to_string).unwrap_or_default();
-    Some(Actor { kind, name, key: caller.key.clone() })
+
+    // A link gives identities away, and a host can open breakout rooms.
+    let owner = match &caller.grant.room {
+        Some(room) => format!("{} in {}", caller.key, room.main_room()),
+        None => format!("{} as {name}", caller.key),
+    };
+    Some(Author { actor: Actor { kind, name, key: caller.key.clone() }, owner })
 }

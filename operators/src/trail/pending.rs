@@ -3,26 +3,38 @@
 use std::sync::Arc;
 
 use axum::{
+    body::Body,
     extract::{FromRequestParts as _, RawPathParams},
     http::{Extensions, request::Parts},
     response::Response,
 };
 use im_server::rest::Decision;
 use parking_lot::Mutex;
-use platform_http::{client_address, rest::pairs};
+use platform_http::{
+    client_address,
+    rest::{BodyCopy, pairs},
+};
 use state_machine::trail::{Actor, ActorKind, Entry};
 
-use super::Recorder;
+use super::{Author, Recorder, decisions};
 
 /// The longest name, action or id in an entry. The rest is cut off.
 const TEXT_BYTES_MAX: usize = 256;
+/// The longest target of an entry. What does not fit is left out.
+const TARGET_BYTES_MAX: usize = 1_536;
 /// The parameters of a query that are ids. Others may be secrets.
-const QUERY_TARGETS: [&str; 3] = ["as", "address", "viewer"];
+const QUERY_TARGETS: [&str; 5] = ["as", "address", "viewer", "user", "conversation"];
 
 /// What a handler tells the trail about its request. Only requests that are recorded have one in
 /// their extensions.
 #[derive(Clone)]
-pub struct TrailNote(Arc<Mutex<Entry>>);
+pub struct TrailNote(Arc<Mutex<Draft>>);
+
+/// An entry, and the names and values that its target has so far.
+struct Draft {
+    entry: Entry,
+    targets: Vec<(String, String)>,
+}
 
 impl TrailNote {
     /// Whether the request is recorded.
@@ -34,17 +46,17 @@ impl TrailNote {
     /// Names what the request is about, where its path does not. Empty values are left out. Values
     /// must be ids: the trail holds no secrets and no content.
     pub fn add_targets(request: &Extensions, targets: &[(&str, &str)]) {
-        let Some(Self(entry)) = request.get::<Self>() else { return };
-        let mut entry = entry.lock();
+        let Some(Self(draft)) = request.get::<Self>() else { return };
+        let mut draft = draft.lock();
         for (name, value) in targets {
-            add_target(&mut entry, name, value);
+            draft.add_target(name, value);
         }
     }
 
     /// Names who has turned out to make the request.
     pub(crate) fn set_actor(request: &Extensions, actor: Actor) {
-        if let Some(Self(entry)) = request.get::<Self>() {
-            entry.lock().actor = actor;
+        if let Some(Self(draft)) = request.get::<Self>() {
+            draft.lock().entry.actor = actor;
         }
     }
 }
@@ -53,16 +65,19 @@ impl TrailNote {
 pub(crate) struct PendingEntry {
     recorder: Arc<Recorder>,
     note: TrailNote,
+    owner: String,
+    body: Option<BodyCopy>,
 }
 
 impl PendingEntry {
     pub(crate) async fn begin(
         recorder: &Arc<Recorder>,
         parts: &mut Parts,
+        body: &mut Body,
         action: &str,
-        actor: Actor,
+        Author { actor, owner }: Author,
     ) -> Self {
-        let note = TrailNote(Arc::new(Mutex::new(Entry {
+        let entry = Entry {
             position: recorder.next_position(),
             actor,
             address: client_address::address(&parts.extensions).to_string(),
@@ -70,7 +85,8 @@ impl PendingEntry {
             action: shortened(action).to_owned(),
             target: String::new(),
             status: None,
-        })));
+        };
+        let note = TrailNote(Arc::new(Mutex::new(Draft { entry, targets: Vec::new() })));
         parts.extensions.insert(note.clone());
 
         // The one parameter of the server API's route is the action.
@@ -86,16 +102,17 @@ impl PendingEntry {
             }
         }
 
-        Self { recorder: Arc::clone(recorder), note }
+        let body = decisions::are_in_body(action).then(|| BodyCopy::attach(&parts.headers, body));
+        Self { recorder: Arc::clone(recorder), note, owner: shortened(&owner).to_owned(), body }
     }
 
     pub(crate) fn finish(self, response: &Response) {
-        let mut entry = self.note.0.lock();
-        entry.status = Some(response.status().as_u16());
+        let mut draft = self.note.0.lock();
+        draft.entry.status = Some(response.status().as_u16());
 
         if let Some(Decision(details)) = response.extensions().get::<Decision>() {
             for (name, value) in details {
-                add_target(&mut entry, name, value);
+                draft.add_target(name, value);
             }
         }
     }
@@ -103,21 +120,50 @@ impl PendingEntry {
 
 impl Drop for PendingEntry {
     fn drop(&mut self) {
-        let mut entry = self.note.0.lock().clone();
+        let mut draft = self.note.0.lock();
+        if let Some(body) = self.body.take().and_then(BodyCopy::into_object) {
+            for (name, value) in decisions::of_body(&draft.entry.action, &body) {
+                draft.add_decision(&name, &value);
+            }
+        }
+
+        let mut entry = draft.entry.clone();
         entry.actor.name = shortened(&entry.actor.name).to_owned();
 
         // Strangers must not fill the trail faster than the limits let them try.
         let is_attempt = matches!(entry.status, Some(401 | 403 | 409));
         if entry.actor.kind != ActorKind::Anonymous || is_attempt {
-            self.recorder.record(entry);
+            self.recorder.record(std::mem::take(&mut self.owner), entry);
         }
     }
 }
 
-fn add_target(entry: &mut Entry, name: &str, value: &str) {
-    if !value.is_empty() {
-        let separator = if entry.target.is_empty() { "" } else { " " };
-        entry.target.extend([separator, name, "=", shortened(value)]);
+impl Draft {
+    fn add_target(&mut self, name: &str, value: &str) {
+        let value = shortened(value);
+        // An id such as `ada admitted=true` must not pass for a decision.
+        let is_misleading = value.contains('=') && value.contains(char::is_whitespace);
+        let pair =
+            if is_misleading { format!("{name}={value:?}") } else { format!("{name}={value}") };
+
+        let target = &mut self.entry.target;
+        if value.is_empty() || target.len() + pair.len() >= TARGET_BYTES_MAX {
+            return;
+        }
+        if !target.is_empty() {
+            target.push(' ');
+        }
+        target.push_str(&pair);
+        self.targets.push((name.to_owned(), value.to_owned()));
+    }
+
+    /// Adds a field of the body, unless the path or the handler has told the same.
+    fn add_decision(&mut self, name: &str, value: &str) {
+        match self.targets.iter().find(|(told, _)| told == name) {
+            None => self.add_target(name, value),
+            Some((_, told)) if told == value => {}
+            Some(_) => self.add_target(&format!("body.{name}"), value),
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use platform_http::rate_limit::RequestLimits;
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
-use state_machine::trail::{ActorKind, Command, Entry, Position, Share, Trail};
+use state_machine::trail::{ActorKind, Command, Entry, Outcome, Position, Share, Trail};
 use tokio::{
     sync::Notify,
     time::{Instant, sleep, timeout},
@@ -26,10 +26,14 @@ const BATCH_AFTER: Duration = Duration::from_secs(5);
 const BATCH_PER_SHARE_MAX: usize = 256;
 /// Most entries of one share that wait, as they do while the cluster has no majority.
 const WAITING_PER_SHARE_MAX: usize = 8_192;
-/// Most entries a minute of one host, who may be anybody.
-const ENTRIES_PER_HOST_MAX: u32 = 600;
+/// Most entries a minute for what the hosts of one meeting did, who may be anybody. What they only
+/// tried has as many again, so that failing requests cannot hide an action.
+const ENTRIES_PER_MEETING_MAX: u32 = 600;
 /// How long a reader or a stopping node waits for the entries to be written.
 const FLUSH_WITHIN: Duration = Duration::from_secs(2);
+
+/// An entry after the owner that it counts against.
+type OwnedEntry = (String, Entry);
 
 /// The entries that are not in the log yet.
 pub(crate) struct Recorder {
@@ -37,11 +41,12 @@ pub(crate) struct Recorder {
     /// Zero: nothing is recorded.
     retention: Duration,
     next_id: AtomicU64,
-    waiting: Mutex<BTreeMap<Share, VecDeque<Entry>>>,
+    waiting: Mutex<BTreeMap<Share, VecDeque<OwnedEntry>>>,
     filled: Notify,
     /// Held while a batch is on its way. Its entries wait until it is applied.
     writing: tokio::sync::Mutex<()>,
-    hosts: RequestLimits,
+    meetings: RequestLimits,
+    reads: RequestLimits,
 }
 
 impl Recorder {
@@ -55,7 +60,8 @@ impl Recorder {
             waiting: Mutex::default(),
             filled: Notify::new(),
             writing: tokio::sync::Mutex::default(),
-            hosts: RequestLimits::default(),
+            meetings: RequestLimits::default(),
+            reads: RequestLimits::default(),
         });
         tokio::spawn(Arc::clone(&recorder).run());
         recorder
@@ -69,8 +75,8 @@ impl Recorder {
         Position { at: self.log.log_time(), id: self.next_id.fetch_add(1, Ordering::Relaxed) }
     }
 
-    pub(crate) fn record(&self, entry: Entry) {
-        if self.retention.is_zero() || self.log.level() < Level::STORE {
+    pub(crate) fn record(&self, owner: String, entry: Entry) {
+        if self.retention.is_zero() || self.log.level() < Level::STORE || self.is_reread(&entry) {
             return;
         }
         if matches!(entry.actor.kind, ActorKind::Operator(_)) {
@@ -86,8 +92,8 @@ impl Recorder {
         }
 
         let is_too_fast = entry.actor.kind == ActorKind::Host && {
-            let host = format!("{} {}", entry.actor.key, entry.actor.name);
-            self.hosts.minute(Instant::now(), host, ENTRIES_PER_HOST_MAX).is_err()
+            let meeting = format!("{} {owner}", entry.outcome() == Outcome::Done);
+            self.meetings.minute(Instant::now(), meeting, ENTRIES_PER_MEETING_MAX).is_err()
         };
         let mut waiting = self.waiting.lock();
         let queue = waiting.entry(entry.share()).or_default();
@@ -95,8 +101,17 @@ impl Recorder {
             metrics::counter!("stoa_trail_entries_dropped_total").increment(1);
             return;
         }
-        queue.push_back(entry);
+        queue.push_back((owner, entry));
         self.filled.notify_one();
+    }
+
+    /// Whether the same was read less than a minute ago: the console asks again every few seconds.
+    fn is_reread(&self, entry: &Entry) -> bool {
+        let Entry { actor, address, action, target, status, .. } = entry;
+        super::is_private_read(action) && {
+            let read = format!("{:?}", (actor, address, action, target, status));
+            !self.reads.is_first_in_minute(Instant::now(), read)
+        }
     }
 
     /// Writes what waits, as far as that is possible in a short time.
@@ -123,8 +138,14 @@ impl Recorder {
                 return;
             }
 
-            let shares: Vec<Share> = entries.iter().map(Entry::share).collect();
-            let command = Command::Append { entries, retention: self.retention };
+            let shares: Vec<Share> = entries.iter().map(|(_, entry)| entry.share()).collect();
+            let retention = self.retention;
+            let command = if self.log.level() >= Level::RELEASE_0_4 {
+                Command::AppendOwned { entries, retention }
+            } else {
+                let entries = entries.into_iter().map(|(_, entry)| entry).collect();
+                Command::Append { entries, retention }
+            };
             let Ok(displaced) = self.log.submit::<Trail>(&command).await else { return };
             metrics::counter!("stoa_trail_entries_displaced_total").increment(displaced);
 
@@ -135,7 +156,7 @@ impl Recorder {
         }
     }
 
-    fn next_batch(&self) -> Vec<Entry> {
+    fn next_batch(&self) -> Vec<OwnedEntry> {
         let waiting = self.waiting.lock();
         waiting.values().flat_map(|queue| queue.iter().take(BATCH_PER_SHARE_MAX)).cloned().collect()
     }

@@ -1,18 +1,15 @@
 //! Diagnostics for token issuers: finds the invalid claim in a correctly signed token.
 
-use jsonwebtoken::DecodingKey;
 use serde_json::{Map, Value};
 
-use super::{AuthError, Token, validation};
+use super::{AuthError, Token};
 
 /// Longest name of a claim that is repeated in a message.
 const NAME_BYTES_MAX: usize = 64;
 
-/// The first claim that does not fit; `None` when the token is not signed with `key`, or is no
-/// token at all.
-pub(super) fn find(token: &str, key: &DecodingKey) -> Option<AuthError> {
-    let claims = jsonwebtoken::decode::<Map<String, Value>>(token, key, &validation()).ok()?.claims;
-    claims.iter().find_map(|(name, value)| first_invalid(name, value))
+/// The first claim that does not fit.
+pub(super) fn find(claims: &Value) -> Option<AuthError> {
+    claims.as_object()?.iter().find_map(|(name, value)| first_invalid(name, value))
 }
 
 fn first_invalid(name: &str, value: &Value) -> Option<AuthError> {

@@ -4,15 +4,18 @@
 //! [`Keys::verify`] is pure: time is an argument. It is the only way to obtain [`Claims`] from
 //! untrusted input.
 //!
-//! Codemap: [`Keys`] and [`Token`]; [`KeyGrants`] what a key may sign; [`KeyHistory`] rotation;
-//! [`secret`] sealed values; [`stream_keys`] the sealed keys of egress and ingress; [`Reloadable`]
-//! settings that change while they are read; [`invite_link`] one link for many people.
+//! Codemap: [`Keys`] and [`Token`]; `jwt` and `written_claims` read what issuers write;
+//! [`KeyGrants`] what a key may sign; [`KeyHistory`] rotation; [`secret`] sealed values;
+//! [`stream_keys`] the sealed keys of egress and ingress; [`Reloadable`] settings that change while
+//! they are read; [`lineage`] what a token was derived from; [`invite_link`] one link for many
+//! people; [`viewing`] what the tokens of a stream's viewers end with.
 
 use std::{collections::BTreeMap, fmt};
 
-use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation, errors::ErrorKind};
+use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use proto::error::ErrorCode;
-use serde::Deserialize;
+
+use self::{jwt::UnverifiedJwt, written_claims::WrittenClaims};
 
 mod claims;
 // Not behind a feature, with which the crate and its users would be compiled twice.
@@ -20,14 +23,19 @@ mod claims;
 pub mod fixtures;
 mod invalid_claim;
 pub mod invite_link;
+mod jwt;
 mod key_grants;
 mod key_settings;
+pub mod lineage;
 mod reloadable;
 mod rotation;
 pub mod secret;
 pub mod stream_keys;
+pub mod surrogates;
 #[cfg(test)]
 mod tests;
+mod written_claims;
+pub mod viewing;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
 pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, WATCHES_CLAIM};
@@ -75,6 +83,15 @@ pub enum AuthError {
     /// Its participant was removed from its room.
     #[error("the participant was removed from the room, and the token revoked")]
     Revoked,
+    /// It is a viewer's pass, and its broadcast has ended.
+    #[error("the broadcast that this pass is for has ended")]
+    OffAir,
+    /// It is an invite link that has ended, or has come through one.
+    #[error("the invite link has expired or was revoked, or whoever made it was removed")]
+    LinkEnded,
+    /// It is for a breakout room that its participant no longer belongs to.
+    #[error("the breakout room has ended, or the participant was moved out of it")]
+    LeftBreakout,
     /// It needs a grant that its API key may not sign.
     #[error("permission denied: the API key {key:?} may not sign {grant}")]
     KeyNotPermitted {
@@ -96,7 +113,7 @@ impl AuthError {
             }
             Self::UnknownKey => ErrorCode::TokenUnknownKey,
             Self::Forged => ErrorCode::TokenForged,
-            Self::Expired | Self::NotYetValid | Self::Revoked => ErrorCode::TokenExpired,
+            Self::Expired | Self::NotYetValid | Self::Revoked | Self::LinkEnded | Self::LeftBreakout | Self::OffAir => ErrorCode::TokenExpired,
             Self::KeyNotPermitted { .. } => ErrorCode::KeyNotPermitted,
         }
     }
@@ -201,19 +218,11 @@ impl Keys {
         if token.len() > TOKEN_BYTES_MAX {
             return Err(AuthError::Malformed);
         }
-        let issuer: Issuer = jsonwebtoken::dangerous::insecure_decode_claims(token)
-            .map_err(|_| AuthError::Malformed)?;
+        let jwt = UnverifiedJwt::split(token)?;
+        let issuer = jwt.issuer()?;
         let keys = self.0.get();
-        let ApiKey { secret, grants } = keys.get(&issuer.iss).ok_or(AuthError::UnknownKey)?;
-        let key = DecodingKey::from_secret(secret.as_bytes());
-        let mut token: Token = jsonwebtoken::decode(token, &key, &validation())
-            .map_err(|error| match on_decode_error(error.kind()) {
-                AuthError::Malformed => {
-                    invalid_claim::find(token, &key).unwrap_or(AuthError::Malformed)
-                }
-                error => error,
-            })?
-            .claims;
+        let ApiKey { secret, grants } = keys.get(&issuer).ok_or(AuthError::UnknownKey)?;
+        let mut token = jwt.verify::<WrittenClaims>(secret)?.into_token()?;
 
         token.exp = token.exp.map(claims::in_seconds);
         let expires_at_s = token.exp.ok_or(AuthError::NoExpiry)?;
@@ -225,10 +234,16 @@ impl Keys {
         }
 
         if let Some(grant) = grants.refusal(&token) {
-            return Err(AuthError::KeyNotPermitted { key: issuer.iss, grant });
+            return Err(AuthError::KeyNotPermitted { key: issuer, grant });
         }
         let withheld = grants.withhold(&mut token);
-        Ok(Claims { withheld, ..Claims::new(issuer.iss, expires_at_s, token) })
+        Ok(Claims { withheld, ..Claims::new(issuer, expires_at_s, token) })
+    }
+
+    /// The first key that may sign all grants of a token, else the first of all.
+    #[must_use]
+    pub fn signer_of(&self, token: &Token) -> Option<String> {
+        signer_of(&self.0.get(), token).map(|(name, _)| name.clone())
     }
 
     /// Signs `token` with `key`, or with the first key that may sign all its grants; `iss` is set
@@ -242,11 +257,15 @@ impl Keys {
     }
 }
 
-fn sign(keys: &KeySet, key: Option<&str>, token: &Token) -> Result<String, SignError> {
+fn signer_of<'a>(keys: &'a KeySet, token: &Token) -> Option<(&'a String, &'a ApiKey)> {
     let may_sign_all = |(_, key): &(&String, &ApiKey)| key.grants.excess(token).next().is_none();
+    keys.iter().find(may_sign_all).or_else(|| keys.first_key_value())
+}
+
+fn sign(keys: &KeySet, key: Option<&str>, token: &Token) -> Result<String, SignError> {
     let (name, ApiKey { secret, grants }) = match key {
         Some(key) => keys.get_key_value(key),
-        None => keys.iter().find(may_sign_all).or_else(|| keys.first_key_value()),
+        None => signer_of(keys, token),
     }
     .ok_or(SignError::UnknownKey)?;
     if let Some(grant) = grants.refusal(token) {
@@ -257,30 +276,4 @@ fn sign(keys: &KeySet, key: Option<&str>, token: &Token) -> Result<String, SignE
     let key = EncodingKey::from_secret(secret.as_bytes());
     jsonwebtoken::encode(&Header::new(Algorithm::HS256), &token, &key)
         .map_err(|_| SignError::Encoding)
-}
-
-/// The claim that selects the secret; read before the signature is checked, trusted for nothing
-/// else.
-#[derive(Deserialize)]
-struct Issuer {
-    #[serde(default, deserialize_with = "claims::name")]
-    iss: String,
-}
-
-/// Signature only: validity in time is ours, because the library reads the clock itself.
-fn validation() -> Validation {
-    let mut validation = Validation::new(Algorithm::HS256);
-    validation.validate_exp = false;
-    validation.validate_nbf = false;
-    validation.validate_aud = false;
-    validation.required_spec_claims.clear();
-    validation
-}
-
-fn on_decode_error(kind: &ErrorKind) -> AuthError {
-    match kind {
-        ErrorKind::InvalidSignature => AuthError::Forged,
-        ErrorKind::InvalidAlgorithm | ErrorKind::InvalidAlgorithmName => AuthError::Algorithm,
-        _ => AuthError::Malformed,
-    }
 }

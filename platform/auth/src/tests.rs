@@ -21,8 +21,11 @@ fn keys() -> Keys {
 
 /// A token signed by hand with any claims and header.
 fn signed(header: &serde_json::Value, claims: &serde_json::Value, secret: &str) -> String {
-    let text =
-        format!("{}.{}", BASE64.encode(header.to_string()), BASE64.encode(claims.to_string()));
+    signed_bytes(header, claims.to_string().as_bytes(), secret)
+}
+
+fn signed_bytes(header: &serde_json::Value, claims: &[u8], secret: &str) -> String {
+    let text = format!("{}.{}", BASE64.encode(header.to_string()), BASE64.encode(claims));
     let key = aws_lc_rs::hmac::Key::new(aws_lc_rs::hmac::HMAC_SHA256, secret.as_bytes());
     let signature = aws_lc_rs::hmac::sign(&key, text.as_bytes());
     format!("{text}.{}", BASE64.encode(signature.as_ref()))
@@ -79,6 +82,48 @@ fn identities_may_be_numbers_and_claims_null() {
     assert_eq!(claims(json!({ "sub": 10023 })).identity.unwrap().as_str(), "10023");
     let nulls = json!({ "jti": null, "name": null, "metadata": null, "kind": null, "nbf": null });
     assert_eq!(claims(nulls).identity.unwrap().as_str(), "ada");
+}
+
+/// Verifies a token that has these members, as they are written, after its issuer and expiry.
+fn verify_written(members: &[u8]) -> Result<Claims, AuthError> {
+    let head = format!(r#"{{"Iss":"devkey","EXP":"{}","#, NOW_S + 600);
+    let payload = [head.as_bytes(), members, b"}"].concat();
+    keys().verify(&signed_bytes(&json!({ "alg": "HS256", "kid": 7 }), &payload, "secret"), NOW_S)
+}
+
+#[test]
+fn what_livekits_server_accepts_means_the_same() {
+    for (written, meant) in [
+        (&br#""attributes":{"role":null}"#[..], json!({ "attributes": { "role": "" } })),
+        (
+            br#""Video":{"RoomJoin":true,"ROOM":"a","canpublish":false,"IngressAdmin":true}"#,
+            json!({ "video": { "roomJoin": true, "room": "a", "canPublish": false, "ingressAdmin": true } }),
+        ),
+        (br#""video":{"canPublishSources":[null]}"#, json!({ "video": { "canPublishSources": [""] } })),
+        (br#""nbf":"1.7e9","Iat":"1700000000""#, json!({ "nbf": 1_700_000_000, "iat": 1_700_000_000 })),
+        (br#""name":"Ada \ud83d""#, json!({ "name": "Ada \u{fffd}" })),
+        (b"\"name\":\"Ren\xe9\"", json!({ "name": "Ren\u{fffd}" })),
+        (
+            br#""roomConfig":{"max_participants":"3","emptyTimeout":10.0,"agents":[{"metadata":null}]}"#,
+            json!({ "roomConfig": { "maxParticipants": 3, "emptyTimeout": 10, "agents": [{}] } }),
+        ),
+    ] {
+        let meant = Token { sub: String::new(), ..claims(meant).token };
+        assert_eq!(verify_written(written).map(|claims| claims.token), Ok(meant));
+    }
+}
+
+#[test]
+fn a_claim_that_is_written_twice_grants_the_less_or_is_refused() {
+    let written = br#""exp":9000000000,"nodeAdmin":false,"nodeAdmin":true,"IMADMIN":true,
+        "video":{"roomAdmin":false,"RoomAdmin":true,"canPublish":false,"canPublish":null}"#;
+    let claims = verify_written(written).unwrap();
+    assert_eq!(claims.expires_at_s, NOW_S + 600);
+    assert!(!claims.grant.room_admin && !claims.grant.permission.can_publish);
+    assert!(!claims.token.flag("nodeAdmin") && !claims.token.flag("imAdmin"));
+
+    let refusal = verify_written(br#""video":{"room":"a","Room":"b"}"#).unwrap_err();
+    assert_eq!(refusal, AuthError::Claim("room is given twice, with different values".into()));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use axum::body::{Body, BodyDataStream, Bytes};
+use axum::body::{Body, BodyDataStream, Bytes, HttpBody as _};
 use futures_util::StreamExt as _;
 
 /// Bytes beyond the limit that are read and discarded before the error is sent: a client cut off
@@ -27,7 +27,7 @@ pub async fn read(body: Body, limit: usize) -> Result<Bytes, TooLarge> {
         let piece = piece.map_err(|_| TooLarge)?;
         if piece.len() > limit - read.len() {
             // Either way the answer is the same.
-            let _ = tokio::time::timeout(DISCARD_WITHIN, discard(stream)).await;
+            let _ = tokio::time::timeout(DISCARD_WITHIN, discard_pieces(stream)).await;
             return Err(TooLarge);
         }
         read.extend_from_slice(&piece);
@@ -35,14 +35,26 @@ pub async fn read(body: Body, limit: usize) -> Result<Bytes, TooLarge> {
     Ok(read.into())
 }
 
-async fn discard(mut stream: BodyDataStream) {
+/// Reads a body and throws it away, unless it is too long or too slow. Returns whether it ended.
+pub async fn discard(body: Body) -> bool {
+    if body.size_hint().lower() > DISCARDED_MAX as u64 {
+        return false;
+    }
+    let discarding = discard_pieces(body.into_data_stream());
+    tokio::time::timeout(DISCARD_WITHIN, discarding).await.unwrap_or(false)
+}
+
+/// Returns whether the stream ended.
+async fn discard_pieces(mut stream: BodyDataStream) -> bool {
     let mut discarded = 0;
-    while let Some(Ok(piece)) = stream.next().await {
+    while let Some(piece) = stream.next().await {
+        let Ok(piece) = piece else { return false };
         discarded += piece.len();
         if discarded > DISCARDED_MAX {
-            return;
+            return false;
         }
     }
+    true
 }
 
 #[cfg(test)]

@@ -3,12 +3,11 @@
 
 use std::borrow::Cow;
 
+use platform_auth::surrogates::replace_lone_surrogates;
 use serde_json::Value;
 
 /// Windows writes it before UTF-8.
 const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
-/// U+FFFD as escape digits: what browsers show for a lone surrogate.
-const REPLACEMENT: &[u8] = b"fffd";
 /// Longest text of a request that is repeated in an error, in letters.
 const QUOTED_MAX: usize = 40;
 
@@ -22,32 +21,6 @@ pub fn parse(bytes: &[u8]) -> serde_json::Result<Value> {
         Cow::Owned(mended) => serde_json::from_slice(&mended),
         Cow::Borrowed(_) => Err(error),
     })
-}
-
-/// Replaces lone surrogates: UTF-16 programs may cut a string inside a pair, leaving `\ud83d` alone
-/// in the JSON.
-fn replace_lone_surrogates(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let mut mended = Cow::Borrowed(bytes);
-    let mut at = 0;
-    while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(|b| *b == b'\\')) {
-        let place = at + found;
-        at = match (escape(bytes, place), escape(bytes, place + 6)) {
-            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => place + 12,
-            (Some(0xd800..=0xdfff), _) => {
-                let digits = mended.to_mut().get_mut(place + 2..place + 6);
-                digits.into_iter().for_each(|digits| digits.copy_from_slice(REPLACEMENT));
-                place + 6
-            }
-            _ => place + 2,
-        };
-    }
-    mended
-}
-
-/// The number of an escape such as `\ud83d`.
-fn escape(bytes: &[u8], place: usize) -> Option<u16> {
-    let digits = bytes.get(place..place + 6)?.strip_prefix(b"\\u")?;
-    u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()
 }
 
 /// Whether a key looks like a misspelt field. Words differ from others by a letter or two as well:

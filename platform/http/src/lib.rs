@@ -7,7 +7,8 @@
 //! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`error`]
 //! errors in each protocol's form; [`rest`] routes and requests; [`json`] lenient reading;
 //! [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`] serving
-//! under a path; [`handoff`] connections from other listeners; [`files`] hot files.
+//! under a path; [`handoff`] connections from other listeners; [`files`] hot files;
+//! [`LowerRole`] whose answers hold no secrets.
 
 pub mod body;
 mod caller;
@@ -19,6 +20,7 @@ pub mod files;
 pub mod handoff;
 pub mod idempotency;
 pub mod json;
+mod lower_role;
 pub mod path_prefix;
 pub mod rate_limit;
 pub mod rest;
@@ -29,5 +31,6 @@ pub use self::{
     caller::{Authenticator, Caller, Credentials, has_claim},
     clock::Clock,
     error::Error,
+    lower_role::LowerRole,
     state::{ApiParts, ApiState, overloaded},
 };

@@ -16,6 +16,8 @@ use crate::{
     callbacks::Subscriptions,
     door_table::DoorTable,
     jobs::JobTable,
+    operators::OperatorTable,
+    standing_table::StandingTable,
     table,
 };
 
@@ -54,6 +56,10 @@ pub struct State {
     pub agents: AgentTable,
     /// Locks, waiting rooms and breakout rooms.
     pub doors: DoorTable,
+    /// What people may still do in meetings.
+    pub standings: StandingTable,
+    /// Since when each operator has had its rights.
+    pub operators: OperatorTable,
     /// The last backup that was reported as stored.
     pub last_backup: Option<StoredBackup>,
     position: Position,
@@ -104,6 +110,8 @@ impl State {
             callbacks,
             agents,
             doors,
+            standings: StandingTable::read(view),
+            operators: OperatorTable::read(view),
             last_backup,
             position,
         })

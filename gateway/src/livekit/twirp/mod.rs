@@ -104,7 +104,6 @@ impl Api {
         let body = platform_http::body::read(body, limit).await;
         let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
         trail::note_targets(&parts.extensions, method, form, &body);
-        // Not sooner: an unread body ends the connection, on which the caller sends its next call.
         self.count_call(&caller)?;
 
         // Behind a load balancer, a back end asks one node about what it has just made at another.

@@ -6,7 +6,7 @@ use operators::TrailNote;
 
 use super::{body::Form, error::TwirpError};
 
-/// Tells the trail the ids in a call's body, if the call is recorded.
+/// Tells the trail the ids and the decisions in a call's body, if the call is recorded.
 pub(super) fn note_targets(request: &Extensions, name: &str, form: Form, body: &[u8]) {
     if TrailNote::is_wanted(request) {
         // The method itself reports a body that cannot be read.
@@ -19,7 +19,7 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
     macro_rules! note {
         ($message:ident, $($target:literal = $field:ident),+) => {{
             let message: pb::$message = form.read(body)?;
-            TrailNote::add_targets(request, &[$(($target, message.$field.as_str())),+]);
+            TrailNote::add_targets(request, &[$(($target, &*format!("{}", message.$field))),+]);
         }};
     }
 
@@ -29,12 +29,25 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "UpdateRoomMetadata" => note!(UpdateRoomMetadataRequest, "room" = room),
         "SendData" => note!(SendDataRequest, "room" = room),
         "RemoveParticipant" => note!(RoomParticipantIdentity, "room" = room, "identity" = identity),
-        "UpdateParticipant" => {
-            note!(UpdateParticipantRequest, "room" = room, "identity" = identity);
-        }
+        "UpdateParticipant" => note_participant_update(request, &form.read(body)?),
         "MutePublishedTrack" => {
-            note!(MuteRoomTrackRequest, "room" = room, "identity" = identity, "track" = track_sid);
+            note!(
+                MuteRoomTrackRequest,
+                "room" = room,
+                "identity" = identity,
+                "track" = track_sid,
+                "muted" = muted
+            );
         }
+        "UpdateSubscriptions" => {
+            note!(
+                UpdateSubscriptionsRequest,
+                "room" = room,
+                "identity" = identity,
+                "subscribe" = subscribe
+            );
+        }
+        "PerformRpc" => note!(PerformRpcRequest, "room" = room, "identity" = destination_identity),
         "MoveParticipant" => {
             note!(
                 MoveParticipantRequest,
@@ -58,11 +71,11 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         "StartParticipantEgress" => {
             note!(ParticipantEgressRequest, "room" = room_name, "identity" = identity);
         }
-        "UpdateLayout" => note!(UpdateLayoutRequest, "egress" = egress_id),
-        "UpdateStream" => note!(UpdateStreamRequest, "egress" = egress_id),
+        "UpdateLayout" => note!(UpdateLayoutRequest, "egress" = egress_id, "layout" = layout),
+        "UpdateStream" => note_stream_update(request, &form.read(body)?),
         "StopEgress" => note!(StopEgressRequest, "egress" = egress_id),
         "CreateIngress" => note!(CreateIngressRequest, "room" = room_name),
-        "UpdateIngress" => note!(UpdateIngressRequest, "ingress" = ingress_id),
+        "UpdateIngress" => note_ingress_update(request, &form.read(body)?),
         "DeleteIngress" => note!(DeleteIngressRequest, "ingress" = ingress_id),
         "CreateDispatch" => note!(CreateAgentDispatchRequest, "room" = room, "agent" = agent_name),
         "DeleteDispatch" => {
@@ -71,4 +84,51 @@ fn try_note(request: &Extensions, name: &str, form: Form, body: &[u8]) -> Result
         _ => {}
     }
     Ok(())
+}
+
+fn note_participant_update(request: &Extensions, update: &pb::UpdateParticipantRequest) {
+    TrailNote::add_targets(request, &[("room", &update.room), ("identity", &update.identity)]);
+
+    if let Some(permission) = &update.permission {
+        for (name, is_granted) in [
+            ("canPublish", permission.can_publish),
+            ("canSubscribe", permission.can_subscribe),
+            ("canPublishData", permission.can_publish_data),
+            ("canUpdateMetadata", permission.can_update_metadata),
+            ("hidden", permission.hidden),
+        ] {
+            TrailNote::add_targets(request, &[(name, &is_granted.to_string())]);
+        }
+        let sources: Vec<&str> =
+            permission.can_publish_sources().map(|source| source.as_str_name()).collect();
+        TrailNote::add_targets(request, &[("canPublishSources", &sources.join(","))]);
+    }
+
+    let fields = [
+        ("name", update.name.is_empty()),
+        ("metadata", update.metadata.is_empty()),
+        ("attributes", update.attributes.is_empty()),
+    ];
+    let set: Vec<&str> =
+        fields.into_iter().filter(|(_, is_empty)| !is_empty).map(|(name, _)| name).collect();
+    TrailNote::add_targets(request, &[("sets", &set.join(","))]);
+}
+
+/// The URLs hold stream keys, so they are only counted.
+fn note_stream_update(request: &Extensions, update: &pb::UpdateStreamRequest) {
+    let added = update.add_output_urls.len().to_string();
+    let removed = update.remove_output_urls.len().to_string();
+    let targets = [("egress", &*update.egress_id), ("added", &added), ("removed", &removed)];
+    TrailNote::add_targets(request, &targets);
+}
+
+fn note_ingress_update(request: &Extensions, update: &pb::UpdateIngressRequest) {
+    let enabled = update.enabled.map(|is_enabled| is_enabled.to_string()).unwrap_or_default();
+    let targets = [
+        ("ingress", &*update.ingress_id),
+        ("room", &update.room_name),
+        ("identity", &update.participant_identity),
+        ("enabled", &enabled),
+    ];
+    TrailNote::add_targets(request, &targets);
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use axum::{Json, extract::State};
 use im_core::{requests::time::timestamp, wire::pb};
 use platform_http::{
-    Caller, Error,
+    Caller, Error, LowerRole,
     rest::{Endpoints, Operation, PathParameters, query_of},
 };
 use proto::{
@@ -159,11 +159,19 @@ fn complete(
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(&name));
     let watched = PROTOCOLS.into_iter().zip(viewers).filter(|(_, count)| *count > 0);
 
-    live.playback = Some(spec::playback(api.playback(&request.parts.headers, &name)));
+    live.playback =
+        Some(spec::playback(api.playback(&request.caller, &request.parts.headers, &name)));
     live.viewers = viewers.into_iter().fold(0, u32::saturating_add);
     live.viewers_by_protocol = watched.map(|(name, count)| (name.to_owned(), count)).collect();
     live.session = session.map(session_to_wire);
     live.review = api.stream_review(&live.stream);
+
+    // The URLs also open a call and the stream's recordings. An encoder's query may be what a back
+    // end admits it by.
+    if LowerRole::is_of(&request.parts) {
+        live.playback = None;
+        live.session.iter_mut().for_each(|session| session.query.clear());
+    }
 }
 
 fn session_to_wire(session: Session) -> pb::StreamSession {

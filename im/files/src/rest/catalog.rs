@@ -5,9 +5,9 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use axum::{Json, extract::State};
 use futures_util::future::join_all;
 use im_core::wire::pb;
-use im_server::rest::{ChatCaller, ChatRestRequest};
+use im_server::rest::ChatRestRequest;
 use platform_http::{
-    Error,
+    Error, LowerRole,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
@@ -79,7 +79,7 @@ async fn get(
     request: ChatRestRequest,
 ) -> Result<Json<pb::FileInfo>, Error> {
     let file = existing(&api, &id).await?;
-    Ok(Json(describe(&api, &request.caller, &file).await?))
+    Ok(Json(describe(&api, &request, &file).await?))
 }
 
 async fn lookup(
@@ -98,15 +98,28 @@ async fn lookup(
 
     let mut files = Vec::with_capacity(found.len());
     for file in &found {
-        files.push(describe(&api, &request.caller, file).await?);
+        files.push(describe(&api, &request, file).await?);
     }
     Ok(Json(pb::FileList { files, next: String::new() }))
 }
 
 /// What a caller may know of a file.
-async fn describe(api: &Api, caller: &ChatCaller, file: &File) -> Result<pb::FileInfo, Error> {
-    let info = if is_in_charge(caller, file) { info::full } else { info::public };
-    Ok(pb::FileInfo { lost: api.is_lost(file.id).await?, ..info(api, file) })
+async fn describe(
+    api: &Api,
+    request: &ChatRestRequest,
+    file: &File,
+) -> Result<pb::FileInfo, Error> {
+    let info = if is_in_charge(&request.caller, file) { info::full } else { info::public };
+    let info = pb::FileInfo { lost: api.is_lost(file.id).await?, ..info(api, file) };
+    Ok(within_role(request, info))
+}
+
+/// A moderator opens a file only through the report of its message.
+fn within_role(request: &ChatRestRequest, info: pb::FileInfo) -> pb::FileInfo {
+    if LowerRole::is_of(&request.parts) {
+        return pb::FileInfo { url: String::new(), content: None, ..info };
+    }
+    info
 }
 
 async fn delete(
@@ -116,9 +129,10 @@ async fn delete(
 ) -> Result<Json<pb::FileInfo>, Error> {
     let file = existing(&api, &id).await?;
     if !is_in_charge(&request.caller, &file) {
-        request.caller.backend_only()?;
+        return Err(Error::GrantMissing("imAdmin"));
     }
-    Ok(Json(info::full(&api, &api.submit(&Command::Delete { file: file.id }).await?)))
+    let deleted = api.submit(&Command::Delete { file: file.id }).await?;
+    Ok(Json(within_role(&request, info::full(&api, &deleted))))
 }
 
 async fn list(
@@ -140,7 +154,7 @@ async fn list(
 
     let mut files = Vec::with_capacity(page.len());
     for file in &page {
-        files.push(pb::FileInfo { lost: api.is_lost(file.id).await?, ..info::full(&api, file) });
+        files.push(describe(&api, &request, file).await?);
     }
     Ok(Json(pb::FileList { files, next }))
 }

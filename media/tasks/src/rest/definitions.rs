@@ -88,7 +88,8 @@ async fn templates(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let scope = request.caller.require(Right::Read)?;
-    Ok(json(&MediaTemplateList { templates: tasks.templates(scope, value("kind", &kind)?).await? }))
+    let templates = tasks.templates(scope, value("kind", &kind)?).await?;
+    Ok(request.answer_with_urls(&MediaTemplateList { templates }))
 }
 
 async fn create_template(
@@ -137,7 +138,7 @@ async fn orchestrations(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let orchestrations = tasks.orchestrations(request.caller.require(Right::Read)?).await?;
-    Ok(json(&OrchestrationList { orchestrations }))
+    Ok(request.answer_with_urls(&OrchestrationList { orchestrations }))
 }
 
 async fn create_orchestration(

@@ -82,7 +82,7 @@ async fn list(State(tasks): State<Tasks>, request: LibraryRequest) -> Result<Res
     };
     let is_preparation = parameter(&given, "prepare")?.unwrap_or_default();
     let (tasks, next) = tasks.list_class(scope, &query, is_preparation).await?;
-    Ok(json(&TaskList { tasks, next }))
+    Ok(request.answer_with_urls(&TaskList { tasks, next }))
 }
 
 async fn read(
@@ -91,7 +91,7 @@ async fn read(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let scope = request.caller.require(Right::Read)?;
-    Ok(json(&match wait(&request)? {
+    Ok(request.answer_with_urls(&match wait(&request)? {
         Some(within) => tasks.wait(scope, &id, within).await?,
         None => tasks.task(scope, &id).await?,
     }))

@@ -1,5 +1,6 @@
 //! Operators: their sessions, their roles and the trail.
 
+mod provider;
 mod refusals;
 mod roles;
 mod sessions;

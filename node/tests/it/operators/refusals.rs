@@ -2,7 +2,10 @@
 
 use futures_util::future::join_all;
 use serde_json::json;
-use tokio::net::TcpListener;
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpListener,
+};
 
 use super::{add_operator, installer, read_trail, try_password};
 use crate::harness::{Answer, SECOND, StandIn, World, pass, simulate};
@@ -50,6 +53,36 @@ fn a_new_operator_needs_node_admin_and_bad_input_names_its_field() {
             assert!(refusal.json["detail"].as_str().unwrap().contains(cause), "{refusal:?}");
         }
         assert_eq!(node.backend().post("/v1/operators", valid).refused().await, (403, 1006));
+    });
+}
+
+#[test]
+fn a_refusal_before_the_body_keeps_its_connection_or_says_that_it_ends() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let head = "POST /twirp/livekit.RoomService/ListRooms HTTP/1.1\r\nhost: stoa\r\n";
+        let next = "{}GET /healthz HTTP/1.1\r\nhost: stoa\r\nconnection: close\r\n\r\n";
+
+        for (headers, is_kept) in [
+            ("content-length: 2", true),
+            ("content-length: 2", false),
+            ("content-length: 900000000", false),
+            ("content-length: 2\r\nexpect: 100-continue", false),
+        ] {
+            let mut connection = node.anonymous().connect().unwrap();
+            connection.write_all(format!("{head}{headers}\r\n\r\n").as_bytes()).await.unwrap();
+            if is_kept {
+                pass(SECOND).await;
+                connection.write_all(next.as_bytes()).await.unwrap();
+            }
+
+            let mut answers = String::new();
+            connection.read_to_string(&mut answers).await.unwrap();
+            let (refusal, rest) = answers.split_once("\r\n\r\n").unwrap();
+            assert!(refusal.starts_with("HTTP/1.1 401"), "{answers}");
+            assert_eq!(refusal.contains("connection: close"), !is_kept, "{answers}");
+            assert_eq!(rest.contains("HTTP/1.1 200"), is_kept, "{answers}");
+        }
     });
 }
 

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{add_operator, sign_in};
-use crate::harness::{Client, Node, World, simulate};
+use super::{add_operator, installer, read_trail, sign_in};
+use crate::harness::{Client, Node, SignalSocket, World, host_token, simulate};
 
 /// The product's lists of what each role may do.
 const ACCESS: &str = include_str!("../../../../operators/src/access.rs");
@@ -59,6 +59,12 @@ async fn lacks_role(operator: &Client, action: &str) -> bool {
 
     let request = operator.request(method, &path, Value::Null);
     let response = request.header("content-type", "application/json").await;
+    // The grants that a role has for a route must be those that its handler asks for.
+    let refusal = response.text();
+    assert!(
+        response.json["code"] != 1006 && !refusal.contains("unauthenticated"),
+        "{action}: {refusal}"
+    );
     response.status == 403 && (method == "HEAD" || response.json["code"] == 1021)
 }
 
@@ -101,5 +107,69 @@ fn a_moderator_is_refused_on_every_route_that_is_not_listed() {
     simulate(async |world| {
         let allowed = [listed("VIEWER"), listed("MODERATOR")].concat();
         assert_may_only(world, "moderator", &allowed).await;
+    });
+}
+
+#[test]
+fn a_moderator_sees_that_there_is_a_file_and_only_an_admin_gets_its_link() {
+    simulate(async |world| {
+        let node =
+            world.node(json!({ "files": { "limits": { "reserve_bytes": 1_000_000 } } })).await;
+        let [ada] = node.enroll(["ada"]).await;
+        let upload = ada.post("/v1/uploads", Value::Null).header("tus-resumable", "1.0.0");
+        let upload = upload.header("upload-length", "7");
+        assert_eq!(upload.body("application/offset+octet-stream", "payslip").await.status, 201);
+
+        for (role, gets_link) in [("moderator", false), ("admin", true)] {
+            add_operator(&node, role, role).await;
+            let operator = sign_in(&node, role).await;
+            let list = operator.get("/v1/files").ok().await;
+            let id = list["files"][0]["id"].as_str().unwrap();
+            let file = operator.get(&format!("/v1/files/{id}")).ok().await;
+
+            for answer in [&list, &file] {
+                assert_eq!(answer.to_string().contains("sig="), gets_link, "{answer}");
+            }
+            assert_eq!(read_trail(&node, &format!("actor={role}&text=files")).await.len(), 2);
+        }
+    });
+}
+
+#[test]
+fn a_viewer_sees_only_the_host_of_a_callback() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let url = "https://app.example.org/hooks/secret";
+        let orchestration =
+            json!({ "name": "all", "steps": [{ "kind": "probe" }], "callback": { "url": url } });
+        installer(&node).post("/v1/orchestrations", orchestration).ok().await;
+
+        for (role, shown) in [("viewer", "https://app.example.org/***"), ("admin", url)] {
+            add_operator(&node, role, role).await;
+            let list = sign_in(&node, role).await.get("/v1/orchestrations").ok().await;
+            assert!(list.to_string().contains(shown), "{list}");
+        }
+    });
+}
+
+#[test]
+fn only_an_admin_gets_the_urls_of_a_stream_and_lasting_ones_of_an_asset() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _visit = SignalSocket::join(&node, &host_token("hall", "ada")).await;
+        let egress = json!({ "identity": "ada", "transcode": false });
+        installer(&node).post("/v1/rooms/hall/egress", egress).ok().await;
+        let asset = installer(&node).post("/v1/assets", json!({ "name": "draft" })).ok().await;
+        let for_a_day = format!("/v1/assets/{}/play?seconds=86400", asset["id"].as_str().unwrap());
+
+        for role in ["viewer", "moderator", "admin"] {
+            add_operator(&node, role, role).await;
+            let operator = sign_in(&node, role).await;
+            let stream = operator.get("/v1/streams").ok().await["lives"][0].take();
+
+            assert_eq!(stream["room"], "hall");
+            assert_eq!(stream["playback"].is_object(), role == "admin", "{stream}");
+            assert_eq!(operator.get(&for_a_day).await.json["code"] == 1021, role != "admin");
+        }
     });
 }

@@ -4,7 +4,9 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use super::{add_operator, installer, read_trail, sign_in, try_password};
-use crate::harness::{API_KEY, Client, MINUTE, Node, SECOND, now_ms, pass, simulate, text};
+use crate::harness::{
+    API_KEY, Client, MINUTE, Node, SECOND, now_ms, pass, private_conversation, simulate, text,
+};
 
 /// Makes the accounts that [`night_shift`] needs, and returns a time after that.
 async fn prepare(node: &Node) -> u64 {
@@ -61,7 +63,7 @@ fn another_node_tells_who_did_what_after_five_seconds_without_looks_or_traffic()
         let expected = [
             "night | operator | POST /v1/console/session |  | done",
             "app | backend | RoomService/CreateRoom | room=hall | done",
-            "teacher | host | RoomService/MutePublishedTrack | room=hall identity=pupil-1 track=TR_1 | failed",
+            "teacher | host | RoomService/MutePublishedTrack | room=hall identity=pupil-1 track=TR_1 muted=true | failed",
             "night | operator | PATCH /v1/accounts/{user}/state | user=pupil-1 disabled=true | done",
             "night | operator | RoomService/DeleteRoom | room=hall | done",
             "night | operator | DELETE /v1/nodes/{node} | node=3 | denied",
@@ -126,7 +128,7 @@ fn the_host_of_a_stream_is_in_the_trail_as_a_host() {
 
         let deletion = json!({ "who": "troll", "guest": true });
         presenter.post("/v1/rooms/stoa.stream.show/live/deletions", deletion).ok().await;
-        let expected = "presenter | host | POST /v1/rooms/{room}/live/deletions | room=stoa.stream.show who=troll | done";
+        let expected = "presenter | host | POST /v1/rooms/{room}/live/deletions | room=stoa.stream.show who=troll guest=true | done";
         assert_eq!(lines(&read_trail(&node, "actor=presenter").await), [expected]);
     });
 }
@@ -154,5 +156,80 @@ fn a_hundred_actions_cost_the_log_a_few_entries_and_outlast_their_nodes_stop() {
         let at_rest = applied(&first).await;
         pass(MINUTE / 2).await;
         assert_eq!(applied(&first).await, at_rest);
+    });
+}
+
+/// The targets of the entries that a query finds, the oldest first.
+async fn targets(node: &Node, query: &str) -> Vec<String> {
+    let entries = read_trail(node, query).await;
+    entries.iter().rev().map(|entry| entry["target"].as_str().unwrap_or("").to_owned()).collect()
+}
+
+#[test]
+fn an_entry_tells_what_was_decided_and_whom_it_hit() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        prepare(&node).await;
+        let group = json!({ "id": "team", "name": "Team", "members": ["pupil-2"] });
+        node.user("pupil-1").post("/v1/groups", group).ok().await;
+        let night = sign_in(&node, "night").await;
+
+        night.patch("/v1/rooms/hall/door", json!({ "waiting_room": true })).await;
+        night
+            .patch("/v1/rooms/hall/visitors/a%20admitted=true", json!({ "admitted": false }))
+            .await;
+        night.post("/v1/groups/team/members/remove", json!({ "users": ["pupil-2"] })).ok().await;
+        let expected = [
+            "",
+            "room=hall waitingRoom=true",
+            r#"room=hall identity="a admitted=true" admitted=false"#,
+            "group=team users=pupil-2",
+        ];
+        assert_eq!(targets(&node, "actor=night").await, expected);
+    });
+}
+
+#[test]
+fn an_admin_who_reads_messages_is_in_the_trail_once_a_minute_and_a_back_end_is_not() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        ada.post("/v1/messages", json!({ "user": "bob", "content": text("marks") })).ok().await;
+        add_operator(&node, "lead", "admin").await;
+        let lead = sign_in(&node, "lead").await;
+
+        let conversation = private_conversation("ada", "bob");
+        let messages = format!("/v1/conversations/{conversation}/messages?as=ada");
+        for reader in [&lead, &lead, &node.backend()] {
+            reader.get(&messages).ok().await;
+        }
+        assert_eq!(targets(&node, "text=messages").await.len(), 1);
+
+        pass(MINUTE + SECOND).await;
+        lead.get(&messages).ok().await;
+        let read = targets(&node, "text=messages&actor=lead").await;
+        assert!(
+            read.len() == 2 && read.iter().all(|target| target.ends_with(" as=ada")),
+            "{read:?}"
+        );
+    });
+}
+
+#[test]
+fn the_hosts_of_a_meeting_share_one_limit_whatever_they_call_themselves() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let try_as = async |sub: String, room: &str| {
+            let video = json!({ "room": room, "roomJoin": true, "roomAdmin": true });
+            let host = node.anonymous().with_claims(json!({ "sub": sub, "video": video }));
+            host.post("/twirp/livekit.RoomService/DeleteRoom", json!({ "room": room })).await;
+        };
+        for number in 0..700 {
+            try_as(format!("host-{number}"), "flood").await;
+        }
+        try_as("teacher".to_owned(), "hall").await;
+
+        assert!(node.metric("stoa_trail_entries_dropped_total", &[]).await > 0);
+        assert_eq!(targets(&node, "actor=teacher").await, ["room=hall"]);
     });
 }

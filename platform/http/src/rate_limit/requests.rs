@@ -33,6 +33,12 @@ impl RequestLimits {
         self.take(now, who, per_minute, 60)
     }
 
+    /// Whether `what` has not been the first for a minute. Nothing is refused, so no metric counts
+    /// the others.
+    pub fn is_first_in_minute(&self, now: Instant, what: String) -> bool {
+        self.0.lock().take(now, what, 1.0 / 60.0, 1).is_ok()
+    }
+
     /// Counts one request, of `per_second` on average and some seconds' worth at once.
     ///
     /// # Errors

@@ -5,12 +5,14 @@
 //! Its handlers fail with an [`Error`](crate::Error), which becomes problem details.
 
 mod body;
+mod body_copy;
 mod endpoints;
 mod query;
 mod request;
 mod response;
 
 pub use self::{
+    body_copy::BodyCopy,
     endpoints::{Endpoints, Operation, Schemas, UploadPath, method_filter},
     query::{pairs, query_of},
     request::{

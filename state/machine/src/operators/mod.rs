@@ -3,6 +3,7 @@
 //! An operator's sessions are part of its row, so whatever removes or changes the operator ends
 //! them in the same write. Rows hold digests of sessions and hashes of passwords, never a secret.
 
+mod rights;
 #[cfg(test)]
 mod tests;
 
@@ -17,6 +18,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
+pub use self::rights::OperatorTable;
 use crate::{Domain, Table, Transaction};
 
 /// Most operators.
@@ -28,6 +30,8 @@ pub const NAME_BYTES_MAX: usize = 254;
 
 /// By name.
 const OPERATORS: Table<Operator> = Table::of::<Operators>(0);
+/// By name. An operator who last signed in before level 5 has none.
+const PROVIDER_CLAIMS: Table<ProviderClaims> = Table::of::<Operators>(2);
 
 /// The SHA-256 of a session's secret.
 pub type SessionDigest = [u8; 32];
@@ -135,6 +139,18 @@ pub struct SignIn {
     pub lifetime: Duration,
 }
 
+/// What an identity provider said of an operator at its latest sign-in. With the subject, it tells
+/// the role that a changed configuration gives.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProviderClaims {
+    /// The verified e-mail address.
+    pub email: Option<String>,
+    /// The name of the claim that `groups` were read from.
+    pub groups_claim: String,
+    /// The person's groups.
+    pub groups: Vec<String>,
+}
+
 /// A command about operators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
@@ -166,6 +182,11 @@ pub enum Command {
         /// The hash of the new password.
         password_hash: String,
     },
+    /// Begins a session, and keeps what the provider has said.
+    SignInAtProvider(SignIn, ProviderClaims),
+    /// Lowers the operator with this credential to at most this role, and ends its sessions. It is
+    /// rejected if that changes nothing.
+    Demote(Credential, Role),
 }
 
 /// The domain of operators.
@@ -179,8 +200,17 @@ impl Domain for Operators {
     type Reject = NodeError;
     type Event = Infallible;
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        match command {
+            Command::Add { .. }
+            | Command::Change(..)
+            | Command::Remove(_)
+            | Command::SignIn(_)
+            | Command::SignOut(..)
+            | Command::SignOutEverywhere(_)
+            | Command::SetOwnPassword { .. } => Level::STORE,
+            Command::SignInAtProvider(..) | Command::Demote(..) => Level::RELEASE_0_4,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Operator, NodeError> {
@@ -191,7 +221,7 @@ impl Domain for Operators {
             Command::Change(name, change) => changed(existing(tx, &name)?, change)?,
             Command::Remove(name) => {
                 let operator = existing(tx, &name)?;
-                OPERATORS.remove(tx, name.as_bytes());
+                remove(tx, &operator);
                 return Ok(operator);
             }
             Command::SignIn(sign_in) => signed_in(tx, sign_in)?,
@@ -213,9 +243,20 @@ impl Domain for Operators {
                 let change = Change { password_hash: Some(password_hash), ..Change::default() };
                 Operator { sessions: [own].into(), ..changed(operator, change)? }
             }
+            Command::SignInAtProvider(sign_in, claims) => {
+                let operator = signed_in(tx, sign_in)?;
+                PROVIDER_CLAIMS.put(tx, operator.name.as_bytes(), &claims);
+                operator
+            }
+            Command::Demote(credential, role) => {
+                let operator = with_credential(tx, &credential)
+                    .filter(|operator| operator.role > role || !operator.sessions.is_empty())
+                    .ok_or(ErrorCode::NotFound)?;
+                Operator { role: operator.role.min(role), sessions: Vec::new(), ..operator }
+            }
         };
 
-        OPERATORS.put(tx, operator.name.as_bytes(), &operator);
+        save(tx, &operator);
         Ok(operator)
     }
 }
@@ -224,6 +265,12 @@ impl Domain for Operators {
 #[must_use]
 pub fn find(rows: &dyn View, name: &str) -> Option<Operator> {
     OPERATORS.get(rows, name.as_bytes())
+}
+
+/// What the identity provider last said of the operator of this name.
+#[must_use]
+pub fn provider_claims(rows: &dyn View, name: &str) -> Option<ProviderClaims> {
+    PROVIDER_CLAIMS.get(rows, name.as_bytes())
 }
 
 /// All operators, by name.
@@ -236,6 +283,26 @@ pub fn all(rows: &dyn View) -> Vec<Operator> {
 #[must_use]
 pub fn has_any_password(rows: &dyn View) -> bool {
     all(rows).iter().any(|operator| matches!(operator.credential, Credential::Password(_)))
+}
+
+fn save(tx: &mut Transaction<'_>, operator: &Operator) {
+    let has_lost_rights = find(tx, &operator.name).is_some_and(|before| {
+        operator.role < before.role || (operator.is_disabled && !before.is_disabled)
+    });
+    if has_lost_rights {
+        rights::note_loss(tx, operator);
+    }
+    OPERATORS.put(tx, operator.name.as_bytes(), operator);
+    rights::refresh(tx, &operator.name);
+}
+
+fn remove(tx: &mut Transaction<'_>, operator: &Operator) {
+    rights::note_loss(tx, operator);
+    if provider_claims(tx, &operator.name).is_some() {
+        PROVIDER_CLAIMS.remove(tx, operator.name.as_bytes());
+    }
+    OPERATORS.remove(tx, operator.name.as_bytes());
+    rights::refresh(tx, &operator.name);
 }
 
 fn with_credential(rows: &dyn View, credential: &Credential) -> Option<Operator> {

@@ -3,13 +3,13 @@
 use alloc::{format, vec::Vec};
 use core::time::Duration;
 
-use proto::{error::ErrorCode, time::LogTime};
+use proto::{error::ErrorCode, level::Level, time::LogTime};
 
 use super::{
     Change, Command, Credential, OPERATORS, OPERATORS_MAX, Operator, Operators, Role, SESSIONS_MAX,
     SignIn, find,
 };
-use crate::{table, tests::Replica};
+use crate::{Machine, table, tests::Replica};
 
 const LIFETIME: Duration = Duration::from_millis(100);
 
@@ -132,4 +132,62 @@ fn names_and_their_number_are_bounded() {
     }
     replica.rows.write(others);
     assert_eq!(run(&mut replica, &add("last")), Err(ErrorCode::TooMany));
+}
+
+fn rights_since_s(replica: &Replica) -> u64 {
+    replica.machine.state().operators.rights_since_s("night").unwrap()
+}
+
+/// Asks the table in memory, which must be what a restart reads from the rows.
+fn has_lost_rights_since(replica: &Replica, since_s: u64) -> bool {
+    let table = &replica.machine.state().operators;
+    assert_eq!(&Machine::restore(&replica.rows).unwrap().state().operators, table);
+    table.has_lost_rights_since("night", since_s)
+}
+
+fn set_role(role: Role) -> Command {
+    Command::Change("night".into(), Change { role: Some(role), ..Change::default() })
+}
+
+#[test]
+fn every_loss_of_rights_is_for_good_also_within_one_second() {
+    let set_disabled = |is_disabled| {
+        let change = Change { is_disabled: Some(is_disabled), ..Change::default() };
+        Command::Change("night".into(), change)
+    };
+    let mut replica = with_two_sessions();
+    run(&mut replica, &set_role(Role::Admin)).unwrap();
+    assert!(!has_lost_rights_since(&replica, 0), "a promotion takes nothing");
+
+    for (loss, reversal) in [
+        (set_role(Role::Moderator), set_role(Role::Admin)),
+        (set_disabled(true), set_disabled(false)),
+        (Command::Remove("night".into()), add("night")),
+    ] {
+        let before_s = rights_since_s(&replica);
+        for command in [&loss, &reversal] {
+            run(&mut replica, command).unwrap();
+            assert!(has_lost_rights_since(&replica, before_s), "{command:?}");
+        }
+        assert!(!has_lost_rights_since(&replica, rights_since_s(&replica)));
+    }
+}
+
+#[test]
+fn a_demotion_by_the_configuration_ends_sessions_and_rights_once() {
+    let mut replica = Replica::default();
+    let operator = run(&mut replica, &by_provider("night", Role::Admin, 1)).unwrap();
+    let demote = Command::Demote(operator.credential, Role::Moderator);
+
+    assert_eq!(run(&mut replica, &demote).unwrap().role, Role::Moderator);
+    assert!(sessions(&replica).is_empty() && has_lost_rights_since(&replica, 0));
+    assert_eq!(run(&mut replica, &demote), Err(ErrorCode::NotFound));
+}
+
+#[test]
+fn a_removal_before_level_5_leaves_no_row() {
+    let mut replica = with_two_sessions();
+    replica.apply_at::<Operators>(Level::STORE, &Command::Remove("night".into())).unwrap();
+    assert_eq!(replica.rows, proto::store::Memory::default());
+    assert!(has_lost_rights_since(&replica, 0));
 }

@@ -1,8 +1,10 @@
 //! The trail of who did what through console and API.
 //!
 //! Nodes append their entries in batches. Each [`Share`] has a bound of its own, so that a busy
-//! back end, a password guesser or a lower role cannot push the admins' actions out.
+//! back end, a password guesser or a lower role cannot push the admins' actions out. Within a
+//! full share, whoever has the most entries gives way.
 
+mod owners;
 #[cfg(test)]
 mod tests;
 
@@ -12,9 +14,10 @@ use core::{convert::Infallible, time::Duration};
 use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
+pub use self::owners::ENTRIES_PER_OWNER_MIN;
 use crate::{Domain, Table, Tick, Transaction, operators::Role};
 
-/// Most entries of one [`Share`]. A further one replaces the oldest.
+/// Most entries of one [`Share`]. A further one replaces the oldest of the largest owner.
 pub const ENTRIES_PER_SHARE_MAX: u32 = 100_000;
 /// Most entries that one page looks at, whether they match or not.
 const SCANNED_MAX: usize = 5_000;
@@ -197,6 +200,13 @@ pub enum Command {
     },
     /// Removes entries that are older than the retention.
     Expire,
+    /// Adds a node's entries, each with the owner that it counts against within its share.
+    AppendOwned {
+        /// The owners, such as a meeting or an API key, and their entries.
+        entries: Vec<(String, Entry)>,
+        /// How long all entries are kept from now on.
+        retention: Duration,
+    },
 }
 
 /// The domain of the trail.
@@ -210,15 +220,23 @@ impl Domain for Trail {
     type Reject = NodeError;
     type Event = Infallible;
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        match command {
+            Command::Append { .. } | Command::Expire => Level::STORE,
+            Command::AppendOwned { .. } => Level::RELEASE_0_4,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<u64, NodeError> {
         match command {
             Command::Append { entries, retention } => {
                 RETENTION.put(tx, &[], &retention);
-                Ok(entries.iter().map(|entry| u64::from(append(tx, entry))).sum())
+                Ok(entries.iter().map(|entry| u64::from(append(tx, None, entry))).sum())
+            }
+            Command::AppendOwned { entries, retention } => {
+                RETENTION.put(tx, &[], &retention);
+                let displaced = entries.iter().map(|(owner, entry)| append(tx, Some(owner), entry));
+                Ok(displaced.map(u64::from).sum())
             }
             Command::Expire => {
                 expire(tx);
@@ -303,7 +321,7 @@ pub fn page(rows: &dyn View, now: LogTime, filter: &Filter, limit: usize) -> Pag
 }
 
 /// Adds an entry unless it is there. Returns whether it pushed another out.
-fn append(tx: &mut Transaction<'_>, entry: &Entry) -> bool {
+fn append(tx: &mut Transaction<'_>, owner: Option<&str>, entry: &Entry) -> bool {
     let key = entry.position.key();
     if ENTRIES.get(tx, &key).is_some() {
         return false;
@@ -314,11 +332,15 @@ fn append(tx: &mut Transaction<'_>, entry: &Entry) -> bool {
     ENTRIES.put(tx, &key, entry);
     BY_SHARE.put(tx, &[&share[..], &key].concat(), &entry.position);
     COUNTS.put(tx, &share, &count);
+    if let Some(owner) = owner {
+        owners::add(tx, entry.share(), owner, entry.position);
+    }
 
     if count <= ENTRIES_PER_SHARE_MAX {
         return false;
     }
-    for oldest in BY_SHARE.list(tx, &share, 1) {
+    let of_largest_owner = owners::oldest_of_largest(tx, entry.share());
+    if let Some(oldest) = of_largest_owner.or_else(|| BY_SHARE.list(tx, &share, 1).pop()) {
         remove(tx, entry.share(), oldest);
     }
     true
@@ -334,6 +356,8 @@ fn expire(tx: &mut Transaction<'_>) {
 }
 
 fn remove(tx: &mut Transaction<'_>, share: Share, position: Position) {
+    owners::remove(tx, share, position);
+
     let share = [share as u8];
     ENTRIES.remove(tx, &position.key());
     BY_SHARE.remove(tx, &[&share[..], &position.key()].concat());

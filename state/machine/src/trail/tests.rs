@@ -6,8 +6,9 @@ use core::time::Duration;
 use proto::{id::NodeId, store::Batch, time::LogTime};
 
 use super::{
-    Actor, ActorKind, BY_SHARE, COUNTS, Command, ENTRIES, ENTRIES_PER_SHARE_MAX, EXPIRY_SLACK,
-    Entry, Filter, Outcome, Position, Role, SCANNED_MAX, Share, Trail, page,
+    Actor, ActorKind, BY_SHARE, COUNTS, Command, ENTRIES, ENTRIES_PER_OWNER_MIN,
+    ENTRIES_PER_SHARE_MAX, EXPIRY_SLACK, Entry, Filter, Outcome, Position, Role, SCANNED_MAX,
+    Share, Trail, page,
 };
 use crate::{table, tests::Replica};
 
@@ -86,6 +87,33 @@ fn a_full_share_loses_its_own_oldest_entry() {
 
     assert_eq!(append(&mut replica, [entry(3, ActorKind::BackEnd, 200)]), 1);
     assert_eq!(times(&replica, &Filter::default()), [3, 1]);
+}
+
+#[test]
+fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
+    let append_as = |replica: &mut Replica, owner: &str, times: core::ops::Range<u64>| {
+        let entries = times.map(|at| (owner.into(), entry(at, ActorKind::Host, 200))).collect();
+        replica.apply::<Trail>(&Command::AppendOwned { entries, retention: RETENTION }).unwrap()
+    };
+    let mut replica = Replica::default();
+    append_as(&mut replica, "quiet", 0..1);
+    append_as(&mut replica, "flood", 1..u64::from(ENTRIES_PER_OWNER_MIN) + 2);
+
+    let mut full = Batch::new();
+    let count = [&COUNTS.prefix()[..], &[Share::Hosts as u8]].concat();
+    full.put(count, table::encode(&ENTRIES_PER_SHARE_MAX));
+    replica.rows.write(full);
+    assert_eq!(append_as(&mut replica, "flood", 5_000..5_002), 2);
+    assert_eq!(append_as(&mut replica, "quiet", 6_000..6_001), 1);
+
+    let before = Some(Position { at: LogTime(5), id: 0 });
+    assert_eq!(times(&replica, &Filter { before, ..Filter::default() }), [4, 0]);
+
+    replica.at = LogTime(6_000) + RETENTION + EXPIRY_SLACK;
+    replica.tick(&[1]);
+    for number in 4..=7 {
+        assert!(table::Table::<()>::of::<Trail>(number).list(&replica.rows, &[], 1).is_empty());
+    }
 }
 
 #[test]

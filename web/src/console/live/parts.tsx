@@ -42,7 +42,7 @@ export function viewerKinds(): [string, string][] {
   return [["viewer", t("viewerWithLabel")], ["address", t("viewersAtAddress")]];
 }
 
-/** A link to watch, and a button that ends what the cluster publishes itself or disconnects an encoder. */
+/** A link to watch for those who get its URL, and a button that ends what the cluster publishes itself or disconnects an encoder. */
 export function StreamButtons({ api, say, live, stopped }: { api: Api; say: Say; live: LiveStream; stopped: () => Promise<void> }): JSX.Element {
   const flv = live.playback?.flv ?? "";
   const origin = URL.canParse(flv) ? new URL("..", flv).href.slice(0, -1) : ownBase();
@@ -53,7 +53,7 @@ export function StreamButtons({ api, say, live, stopped }: { api: Api; say: Say;
   // By its key, a question about one publisher is not answered for the next.
   return (
     <>
-      <a class="quiet small" href={watchLink(origin, live.stream, flv)} target="_blank" rel="noopener" aria-description={live.stream}>{t("watch")}</a>
+      {flv !== "" && <a class="quiet small" href={watchLink(origin, live.stream, flv)} target="_blank" rel="noopener" aria-description={live.stream}>{t("watch")}</a>}
       {(ownPath !== undefined || live.live) && <Action key={path} {...texts} about={live.stream} work={() => api.ask("DELETE", path).then(stopped)} say={say} needs={ownPath === undefined ? "moderator" : "admin"} />}
     </>
   );

@@ -45,7 +45,8 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
     const [asset, { files }] = await Promise.all([api.get<Asset>(path), api.get<{ files: AssetFile[] }>(`${path}/files`)]);
     const { tasks } = await api.get<{ tasks: Task[] }>(`/v1/tasks?asset=${asset.id}`);
     const isPreview = hasRole("moderator") && (isWithheld(asset) || files.some(({ role }) => role === "evidence"));
-    const plays = asset.state === "ready" && (isPreview || !isWithheld(asset));
+    const mayPlay = !isWithheld(asset) && (asset.source !== "call" || hasRole("admin"));
+    const plays = asset.state === "ready" && (isPreview || mayPlay);
     lastLinks.current = plays ? await sign(api, `${path}${isPreview ? "/review" : ""}/play`, files, lastLinks.current) : undefined;
     return { asset, files, tasks, links: lastLinks.current };
   };
@@ -71,7 +72,7 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
         {links && <Player key={links.played} stage={stage} asset={id} token={links.token} />}
         <div><DetailsForm {...shared} /></div>
       </div>
-      {links && !isWithheld(asset) && <EmbedForm {...shared} />}
+      {links && !isWithheld(asset) && hasRole("admin") && <EmbedForm {...shared} />}
       {links && <TaskForm {...shared} />}
       {report && <ReportView report={report} duration={asset.info?.duration ?? 0} seek={seek} />}
       <ReviewView {...shared} files={files} urls={links?.urls} seek={seek} />

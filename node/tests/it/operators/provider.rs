@@ -1,0 +1,124 @@
+//! Roles that an identity provider gives, and a configuration takes away.
+
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
+use jsonwebtoken::{Algorithm, EncodingKey, Header, jwk::Jwk};
+use serde_json::{Value, json};
+
+use super::installer;
+use crate::harness::{Answer, Client, Node, StandIn, now_ms, simulate, until};
+
+const CONSOLE: &str = "https://stoa.example.org/console";
+
+/// A provider that takes any ID token for its own code.
+struct Provider {
+    server: StandIn,
+    key: EncodingKey,
+}
+
+impl Provider {
+    async fn start() -> Self {
+        let pair = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).unwrap();
+        let key = EncodingKey::from_ec_der(pair.to_pkcs8v1().unwrap().as_ref());
+        let public = Jwk::from_encoding_key(&key, Algorithm::ES256).unwrap();
+
+        // One object serves as metadata, key set and tokens.
+        let server = StandIn::start(move |call| {
+            let issuer = format!("http://{}", call.headers["host"].to_str().unwrap());
+            Answer::json(json!({
+                "issuer": issuer,
+                "authorization_endpoint": format!("{issuer}/auth"),
+                "token_endpoint": format!("{issuer}/token"),
+                "jwks_uri": format!("{issuer}/jwks"),
+                "keys": [public],
+                "id_token": parameter(&String::from_utf8_lossy(&call.body), "code"),
+            }))
+        });
+        Self { server: server.await, key }
+    }
+
+    fn config(&self, groups: &Value, users: &Value) -> Value {
+        let issuer = self.server.url();
+        let oidc =
+            json!({ "issuer": issuer, "client_id": "stoa", "groups": groups, "users": users });
+        json!({ "operators": { "oidc": oidc } })
+    }
+
+    /// The answer to the sign-in of somebody with these claims.
+    async fn sign_in(&self, node: &Node, mut claims: Value) -> Value {
+        let start = json!({ "redirectUrl": CONSOLE });
+        let started = node.anonymous().post("/v1/console/oidc/start", start).ok().await;
+        let url = started["url"].as_str().unwrap();
+
+        claims["iss"] = self.server.url().into();
+        claims["aud"] = "stoa".into();
+        claims["exp"] = (now_ms() / 1_000 + 600).into();
+        claims["nonce"] = parameter(url, "nonce").into();
+        let finish = json!({
+            "redirectUrl": CONSOLE,
+            "ticket": started["ticket"],
+            "state": parameter(url, "state"),
+            "code": jsonwebtoken::encode(&Header::new(Algorithm::ES256), &claims, &self.key).unwrap(),
+        });
+        node.anonymous().post("/v1/console/oidc/finish", finish).await.json
+    }
+
+    async fn session(&self, node: &Node, claims: Value) -> Client {
+        let session = self.sign_in(node, claims).await;
+        node.anonymous().with_token(session["token"].as_str().unwrap())
+    }
+}
+
+fn parameter<'a>(form: &'a str, name: &str) -> Option<&'a str> {
+    form.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+}
+
+async fn is_signed_in(operator: &Client) -> bool {
+    operator.get("/v1/console/session").await.status == 200
+}
+
+#[test]
+fn a_session_ends_for_good_when_a_reload_or_a_restart_takes_its_role() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let generous =
+            provider.config(&json!({ "admin": ["heads"] }), &json!({ "admin": ["bob"] }));
+        let node = world.node(generous.clone()).await;
+        let ada = provider.session(&node, json!({ "sub": "ada", "groups": ["heads", "it"] })).await;
+        let bob = provider.session(&node, json!({ "sub": "bob" })).await;
+
+        // Ada keeps her role through another of her groups.
+        let stricter = provider.config(&json!({ "admin": ["it"] }), &json!({ "viewer": ["bob"] }));
+        assert_eq!(node.reload(stricter).await["restartRequired"], json!([]));
+        assert!(is_signed_in(&ada).await && !is_signed_in(&bob).await);
+
+        node.write_config(provider.config(&json!({ "moderator": ["it"] }), &json!({})));
+        node.restart().await;
+        assert!(!is_signed_in(&ada).await);
+
+        until("the stored roles to follow", async || {
+            let list = installer(&node).get("/v1/operators").ok().await;
+            let roles = [0, 1].map(|index| &list["operators"][index]["role"]);
+            (roles == ["moderator", "viewer"]).then_some(())
+        })
+        .await;
+        node.reload(generous).await;
+        assert!(!is_signed_in(&ada).await && !is_signed_in(&bob).await);
+    });
+}
+
+#[test]
+fn groups_that_the_provider_withholds_lower_no_role() {
+    simulate(async |world| {
+        let provider = Provider::start().await;
+        let config =
+            provider.config(&json!({ "admin": ["heads"] }), &json!({ "viewer": ["ada", "bob"] }));
+        let node = world.node(config).await;
+        let ada = provider.session(&node, json!({ "sub": "ada", "groups": ["heads"] })).await;
+
+        let overage = |sub: &str| json!({ "sub": sub, "_claim_names": { "groups": "src1" } });
+        let refusal = provider.sign_in(&node, overage("ada")).await;
+        assert!(refusal["detail"].as_str().unwrap().contains("200 groups"), "{refusal}");
+        assert!(is_signed_in(&ada).await);
+        assert_eq!(provider.sign_in(&node, overage("bob")).await["operator"]["role"], "viewer");
+    });
+}
