@@ -1,7 +1,7 @@
 //! Tokens for promoting a viewer into a call: chat token, invitation and room token.
 //!
 //! The flow is stateless. An invitation may be public: it is useless without the chat token of the
-//! viewer it names, which only that viewer has.
+//! viewer it names, which only that viewer has. So it also ends with that token's broadcast.
 
 use platform_auth::{
     Claims, INVITED_CLAIM, LEEWAY_S, REMINDS_CLAIM, Token, VideoGrant, WATCHES_CLAIM,
@@ -96,9 +96,10 @@ pub(crate) fn admission(
         return Err(Error::WrongRoom);
     }
     let expires_at_s = now_s.saturating_add(ADMISSION_S);
-    Ok(Token {
+    let token = Token {
         name: pass.token.name.clone(),
         nbf: invitation.token.issued_at_s(),
         ..Token::join(identity.as_str(), room.as_str(), expires_at_s)
-    })
+    };
+    Ok(invitation.token.lineage().iter().fold(token, Token::with_lineage))
 }

@@ -21,6 +21,11 @@ use crate::{
 pub const INGRESSES_MAX: usize = 10_000;
 /// Most ingresses of one room: hosts make them, and every node keeps them.
 pub const INGRESSES_OF_ROOM_MAX: usize = 100;
+/// Bytes of metadata that every ingress may have. What exceeds them is taken from shared bytes.
+pub const METADATA_ALLOWANCE_BYTES: usize = 2 << 10;
+/// Most [shared bytes](IngressParticipant::shared_bytes) of a cluster's ingresses, from feature
+/// level 5 on. Every node keeps them in memory.
+pub const SHARED_BYTES_MAX: usize = 128 << 20;
 /// Longest key, in bytes.
 pub const KEY_BYTES_MAX: usize = 128;
 
@@ -48,7 +53,7 @@ impl Ingress {
         match &self.input {
             // Its own stream: nothing else uses the id as a stream name.
             Input::Encoder { .. } | Input::Url { .. } => Some(self.id.as_str().into()),
-            Input::Stream { name } => Some(name.clone()),
+            Input::Stream { name } | Input::ViewedStream { name, .. } => Some(name.clone()),
             Input::Whip { .. } => None,
         }
     }
@@ -58,17 +63,24 @@ impl Ingress {
     pub const fn key(&self) -> Option<&StreamKey> {
         match &self.input {
             Input::Encoder { key } | Input::Whip { key } => Some(key),
-            Input::Stream { .. } | Input::Url { .. } => None,
+            Input::Stream { .. } | Input::Url { .. } | Input::ViewedStream { .. } => None,
         }
     }
 
     /// Whether its source has ended or was given up. It does not come in again.
     #[must_use]
     pub const fn is_finished(&self) -> bool {
-        matches!(
-            self.state,
-            State::Complete | State::Failed(IngressFault::Source | IngressFault::SourceFormat)
-        )
+        use IngressFault::{AccessEnded, Source, SourceFormat};
+        matches!(self.state, State::Complete | State::Failed(Source | SourceFormat | AccessEnded))
+    }
+
+    /// The stream that it plays with a viewer's right, unless that right has ended.
+    #[must_use]
+    pub fn viewed_stream(&self) -> Option<(&StreamName, &ViewerAccess)> {
+        match &self.input {
+            Input::ViewedStream { name, access } if !self.is_finished() => Some((name, access)),
+            _ => None,
+        }
     }
 }
 
@@ -95,6 +107,24 @@ pub enum Input {
         /// The URL, [sealed](Target::sealed).
         source: Target,
     },
+    /// A live stream, for as long as the maker of the ingress may play it. From feature level 5 on.
+    ViewedStream {
+        /// Its name.
+        name: StreamName,
+        /// The maker as its viewer.
+        access: Box<ViewerAccess>,
+    },
+}
+
+/// What a viewer's right to play a stream ends with: a time, or a ban of either name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ViewerAccess {
+    /// The end of its signature, or of the lifetime that the back end allowed.
+    pub until: Option<LogTime>,
+    /// Its IPv4 address or IPv6 network, in the canonical text that bans have.
+    pub address: String,
+    /// The label that the back end gave it.
+    pub label: Option<String>,
 }
 
 /// A secret that lets an encoder in. Is not shown where it might be logged.
@@ -123,6 +153,14 @@ pub struct IngressParticipant {
     pub label: String,
     /// Whether it is let in at the moment.
     pub enabled: bool,
+}
+
+impl IngressParticipant {
+    /// The bytes of its metadata beyond [`METADATA_ALLOWANCE_BYTES`].
+    #[must_use]
+    pub const fn shared_bytes(&self) -> usize {
+        self.metadata.len().saturating_sub(METADATA_ALLOWANCE_BYTES)
+    }
 }
 
 /// The state of an ingress.
@@ -167,6 +205,11 @@ pub enum IngressFault {
         "the URL has no MP4 or FLV file that can be played, nor HLS with H.264 and AAC in MPEG-TS segments"
     )]
     SourceFormat,
+    /// The [`ViewerAccess`] of its maker.
+    #[error(
+        "the playback signature of its maker has expired, or that viewer was banned: create another ingress"
+    )]
+    AccessEnded,
 }
 
 /// A request to the replicated state of one ingress.
@@ -260,6 +303,11 @@ pub enum Reject {
         /// Whose identity it is.
         ingress: IngressId,
     },
+    /// The bytes that ingresses share are used up.
+    #[error(
+        "metadata: it exceeds {METADATA_ALLOWANCE_BYTES} bytes, and the {SHARED_BYTES_MAX} bytes that the cluster has for larger metadata are used up"
+    )]
+    SharedBytesUsedUp,
 }
 
 impl From<Reject> for NodeError {
@@ -274,7 +322,7 @@ impl Reject {
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::NotFound { .. } => ErrorCode::IngressNotFound,
-            Self::TooMany { .. } => ErrorCode::TooManyIngresses,
+            Self::TooMany { .. } | Self::SharedBytesUsedUp => ErrorCode::TooManyIngresses,
             Self::Guest(reject) => reject.code(),
             Self::StreamName => ErrorCode::MalformedRequest,
             Self::IdentityTaken { .. } => ErrorCode::IngressIdentityTaken,

@@ -37,6 +37,12 @@ extended("a room goes live from its page, and a viewer asks to join, is let in, 
   await eve.page.type(".chat-form textarea", "good evening");
   await eve.page.keyboard.press("Enter");
   await ana.reads("good evening");
+  await ana.page.click(".chat-button");
+  await ana.reads("the stream's viewers read what you write here");
+  assert.equal(await ana.page.$eval(".chat-log .chat-viewer", (mark) => mark.textContent), "Viewer");
+  await ana.press("Delete the message of Eve");
+  for (const one of [ana, eve]) await until("her line to go", () => one.page.$eval(".chat, .talk", (chat) => !chat.textContent.includes("good evening")));
+  await ana.page.click(".chat-button");
   await eve.press("Like");
   await until("the like to be counted", () => eve.page.$eval(".like", (like) => like.innerText.trim() === "1"));
 
@@ -62,6 +68,7 @@ extended("a room goes live from its page, and a viewer asks to join, is let in, 
   await ana.press("End the stream");
   await ana.press("Really end it");
   await eve.reads("The stream has ended.");
+  await until("her chat to end with it", async () => (await eve.page.$(".talk")) === null);
   await until("nobody to be told that it is live", () => ben.page.evaluate(() => document.querySelector(".live-mark") === null));
   for (const one of [ana, ben, eve]) one.assertSound();
 });

@@ -227,6 +227,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/machine/src/stream_viewers/", "gateway/src/rest/stream_cards.",
             "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
+            "gateway/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
         ],
         scenarios: &["e2e/live/card.", "e2e/live/watch", "e2e/livechat."],
     },
@@ -244,6 +245,7 @@ pub(crate) const PARTS: &[Part] = &[
             "live/mixer/", "live/core/src/mix", "live/core/src/passthrough", "live/core/src/rtp/",
             "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
             "state/rooms/src/egress/", "state/machine/src/egress/", "state/machine/src/links/",
+            "state/machine/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
             "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
             "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
@@ -258,6 +260,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
+            "state/machine/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
             "gateway/src/api/ingress.", "gateway/src/rest/ingress.", "live/mixer/",
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
             "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",

@@ -6,21 +6,23 @@ use proto::{
     egress::{
         Command, Egress, EgressSpec, Reject,
         command::{Action, Quota, Start, StreamNaming},
+        model::{OFF_AIR_PREFIX, is_off_air},
         spec::is_plain_name,
     },
     error::{ErrorCode, NodeError},
     id::{EgressId, RoomName, StreamName},
+    level::Level,
 };
 use rooms_signal::streams::StreamClient;
-use state_machine::egress::Egresses;
+use state_machine::{
+    egress::{Egresses, KEPT_OF_MEETING_MAX},
+    shares::{ByUser, ParticipantEgresses},
+};
 
-use super::{GatewayState, recording_names::may_pass_for_another_stream};
+use super::{GatewayState, recording_names::may_pass_for_another_stream, shares::user_of};
 
 /// Most attempts of an unversioned update that conflicts with concurrent ones.
 const CHANGES_MAX: u32 = 8;
-/// Most egresses of a room, ended ones included, up to which its own tokens start more. It is a
-/// fiftieth of the cluster's table.
-const KEPT_OF_ROOM_MAX: u32 = 200;
 /// Digits of ids: as many letters as digits of base 58, so that none is more likely.
 const DIGITS: &[u8] = b"123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 
@@ -56,8 +58,19 @@ pub(crate) fn minted(prefix: &str, bytes: &[u8]) -> String {
 }
 
 /// A name that no stream has.
-pub(crate) fn stream_name() -> StreamName {
-    format!("{:016x}", rand::random::<u64>()).into()
+pub(crate) fn stream_name(is_on_air: bool) -> StreamName {
+    minted_stream_name(rand::random(), is_on_air)
+}
+
+/// The name that is made of these bits.
+pub(crate) fn minted_stream_name(bits: u64, is_on_air: bool) -> StreamName {
+    let prefix = if is_on_air { "" } else { OFF_AIR_PREFIX };
+    format!("{prefix}{bits:016x}").into()
+}
+
+/// Whether the name of a broadcast has the form of [`minted_stream_name`], and so was not chosen.
+pub(crate) fn is_minted(name: &StreamName) -> bool {
+    name.as_str().len() == 16 && name.as_str().bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 fn count<'a>(egresses: impl Iterator<Item = &'a Egress>) -> u32 {
@@ -119,33 +132,59 @@ impl GatewayState {
             self.await_selection(&room, selection).await;
         }
 
-        let mut start = Start { room, stream, account, spec, quota: self.config.live.quota };
-        if caller.grant.room.is_some() {
-            start.quota = self.share_of_room(&id, &start)?;
+        let start = Box::new(Start { room, stream, account, spec, quota: self.config.live.quota });
+        if caller.grant.room.is_none() {
+            return self.change_egress(id, Action::Start(start)).await;
         }
-        self.change_egress(id, Action::Start(Box::new(start))).await
+        self.start_within_share(caller, id, start).await.inspect_err(|error| {
+            if error.code() == ErrorCode::TooManyMixes {
+                metrics::counter!("stoa_egress_room_limited_total").increment(1);
+            }
+        })
     }
 
-    /// The quota for a room's own token, which leaves half of the API key's egresses to other
-    /// rooms. The state machine enforces it, so concurrent requests cannot exceed it.
-    fn share_of_room(&self, id: &EgressId, start: &Start) -> Result<Quota, Error> {
+    /// Starts an egress for a token that names its room.
+    async fn start_within_share(
+        &self,
+        caller: &Caller,
+        id: EgressId,
+        mut start: Box<Start>,
+    ) -> Result<Egress, Error> {
+        let Some(user) = user_of(caller).filter(|_| self.log.level() >= Level::RELEASE_0_4) else {
+            start.quota = self.share_of_room(caller, &id, &start)?;
+            return self.change_egress(id, Action::Start(start)).await;
+        };
+
+        let command = Command { egress: id, action: Action::Start(start) };
+        let started = self.submit::<ParticipantEgresses>(&ByUser { user, command }).await?;
+        Ok(*started.ok_or(Error::NotFound)?)
+    }
+
+    /// The quota that leaves half of the API key's egresses to other rooms. The state machine
+    /// enforces it, so concurrent requests cannot exceed it. It is for a back end's token of one
+    /// room, and for a participant's while the cluster has no [`ParticipantEgresses`].
+    fn share_of_room(&self, caller: &Caller, id: &EgressId, start: &Start) -> Result<Quota, Error> {
         let state = self.log.state();
-        let of_room = || state.egresses.of_room(&start.room);
+        // A participant can have a token for each breakout room.
+        let is_own = |egress: &Egress| match caller.participant_room() {
+            Some(room) => egress.room.shares_meeting_with(room),
+            None => egress.room == start.room,
+        };
+        let of_room = || state.egresses.egresses().filter(|egress| is_own(egress));
         let adds_one = match &start.stream {
             StreamNaming::Exactly(name) => of_room().all(|one| one.stream != *name),
             StreamNaming::Again { .. } => false,
         };
         let is_repeated = state.egresses.egress(id).is_some();
-        if adds_one && !is_repeated && count(of_room()) >= KEPT_OF_ROOM_MAX {
-            metrics::counter!("stoa_egress_room_limited_total").increment(1);
+        if adds_one && !is_repeated && of_room().count() >= KEPT_OF_MEETING_MAX {
             let message = format!(
-                "the room has {KEPT_OF_ROOM_MAX} egresses that run or ended within the last hour"
+                "the room has {KEPT_OF_MEETING_MAX} egresses that run or ended within the last hour"
             );
             return Err(NodeError::new(ErrorCode::TooManyMixes, message).into());
         }
 
         let is_elsewhere =
-            |one: &&Egress| one.runs() && one.account == start.account && one.room != start.room;
+            |one: &&Egress| one.runs() && one.account == start.account && !is_own(one);
         let elsewhere = count(state.egresses.egresses().filter(is_elsewhere));
         let of_key = start.quota.egresses;
         let egresses = of_key.min(elsewhere.saturating_add(of_key.div_ceil(2)));
@@ -225,12 +264,20 @@ impl GatewayState {
     }
 
     /// Playback URLs of a stream, on the request's host.
-    pub(crate) fn playback(&self, headers: &HeaderMap, stream: &StreamName) -> PlaybackUrls {
+    pub(crate) fn playback(
+        &self,
+        caller: &Caller,
+        headers: &HeaderMap,
+        stream: &StreamName,
+    ) -> PlaybackUrls {
         let Host { scheme: http, authority: host, name } = self.host(headers);
         let prefix = platform_http::path_prefix::current();
         let live = &self.config.live;
-        let now_s = self.clock.now().as_secs();
-        let query = live.origin.as_ref().map(|origin| origin.sign(stream, now_s));
+        // A URL would outlast a participant's right to be in the call. Released clients expect the
+        // fields, so those of a recording are there, and expired in 1970.
+        let is_withheld = is_off_air(stream.as_str()) && caller.participant_room().is_some();
+        let signed_at_s = if is_withheld { 0 } else { self.clock.now().as_secs() };
+        let query = live.origin.as_ref().map(|origin| origin.sign(stream, signed_at_s));
         let query = query.filter(|query| !query.is_empty()).map(|query| format!("?{query}"));
         let query = query.unwrap_or_default();
         PlaybackUrls {

@@ -12,11 +12,15 @@ use proto::{
     level::Level,
 };
 use reqwest::Url;
-use state_machine::ingress::Ingresses;
+use state_machine::{
+    ingress::Ingresses,
+    shares::{ByUser, ParticipantIngresses, check_ingress_of_participant},
+};
 
 use super::{
     GatewayState,
     egress::{Host, minted},
+    shares::user_of,
 };
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
@@ -41,10 +45,30 @@ impl GatewayState {
     /// exists.
     pub(crate) async fn change_ingress(
         &self,
+        caller: &Caller,
         ingress: IngressId,
         action: Action,
     ) -> Result<Option<Ingress>, Error> {
-        Ok(self.submit::<Ingresses>(&Command { ingress, action }).await?.map(|ingress| *ingress))
+        let changed = self.submit_within_share(caller, Command { ingress, action }).await;
+        if changed.as_ref().is_err_and(|error| error.code() == ErrorCode::TooManyIngresses) {
+            metrics::counter!("stoa_ingresses_refused_total").increment(1);
+        }
+        Ok(changed?.map(|ingress| *ingress))
+    }
+
+    async fn submit_within_share(
+        &self,
+        caller: &Caller,
+        command: Command,
+    ) -> Result<Option<Box<Ingress>>, Error> {
+        let Some(user) = user_of(caller) else { return self.submit::<Ingresses>(&command).await };
+        if self.log.level() >= Level::RELEASE_0_4 {
+            return self.submit::<ParticipantIngresses>(&ByUser { user, command }).await;
+        }
+
+        // Older nodes know no shares, so requests that are in flight together can exceed them.
+        check_ingress_of_participant(&self.log.state(), &command)?;
+        self.submit::<Ingresses>(&command).await
     }
 
     /// Makes an ingress.
@@ -63,7 +87,7 @@ impl GatewayState {
             *key = sealed.ok_or(Error::Internal)?;
         }
         let create = Action::Create { input, guest: Box::new(guest) };
-        self.change_ingress(id, create).await?.ok_or(Error::NotFound)
+        self.change_ingress(caller, id, create).await?.ok_or(Error::NotFound)
     }
 
     /// The input of an ingress that pulls from a URL, checked and sealed.
@@ -103,7 +127,7 @@ impl GatewayState {
                 format!("rtmp://{}:{}/live", host.name, self.config.live.rtmp_port)
             }
             Input::Whip { .. } => whip_endpoint(&host, &ingress.guest.room).unwrap_or_default(),
-            Input::Stream { .. } => return IngestUrl::default(),
+            Input::Stream { .. } | Input::ViewedStream { .. } => return IngestUrl::default(),
             Input::Url { source } => source.masked(),
         };
         let key = ingress.key().and_then(|key| stream_keys::open_key(&self.config.keys, key));
@@ -124,7 +148,10 @@ impl GatewayState {
         let digest = stream_keys::digest(token);
         let is_it = |one: &&Ingress| match &one.input {
             Input::Whip { key } => one.guest.enabled && stream_keys::stored_digest(key) == digest,
-            Input::Encoder { .. } | Input::Stream { .. } | Input::Url { .. } => false,
+            Input::Encoder { .. }
+            | Input::Stream { .. }
+            | Input::ViewedStream { .. }
+            | Input::Url { .. } => false,
         };
         let found = self.log.state().ingresses.ingresses().find(is_it).cloned();
         Ok(Caller(claims(found.ok_or(AuthError::Malformed)?.guest, self.clock.now().as_secs())))

@@ -7,6 +7,8 @@ mod egress_targets;
 pub(crate) mod ingress;
 mod recording_names;
 pub(crate) mod sessions;
+mod shares;
+pub(crate) mod viewing;
 
 use std::{
     fmt,

@@ -15,6 +15,7 @@ use proto::{
     error::ErrorCode,
     id::RoomName,
     ingress::{Action, Ingress, IngressParticipant, Input, State as Doing},
+    level::Level,
 };
 use rooms_signal::streams::StreamClient;
 
@@ -89,14 +90,22 @@ impl AuthorizedRequest {
     }
 
     /// A room's administrator may use only streams it may play, so the request carries the stream's
-    /// signature.
-    async fn check_input(&self, api: &GatewayState, input: &Input) -> Result<(), Error> {
-        let (Input::Stream { name }, Some(_)) = (input, &self.caller.grant.room) else {
-            return Ok(());
+    /// signature. The input that is returned ends when that right does.
+    async fn admit_input(&self, api: &GatewayState, input: Input) -> Result<Input, Error> {
+        let (Input::Stream { name }, Some(_)) = (&input, &self.caller.grant.room) else {
+            return Ok(input);
         };
-        let origin = api.config.live.origin.as_ref().ok_or(ErrorCode::StreamDenied)?;
-        let admitted = origin.admit_viewer(name, &StreamClient::of(&self.parts)).await?;
-        if admitted == *name { Ok(()) } else { Err(ErrorCode::StreamDenied.into()) }
+        api.config.live.origin.as_ref().ok_or(ErrorCode::StreamDenied)?;
+        let viewing = api.admit_viewer(name, &StreamClient::of(&self.parts)).await?.viewing;
+        if viewing.stream != *name {
+            return Err(ErrorCode::StreamDenied.into());
+        }
+
+        // An older node could not read it.
+        if api.log.level() < Level::RELEASE_0_4 {
+            return Ok(input);
+        }
+        Ok(Input::ViewedStream { name: viewing.stream, access: Box::new(viewing.access) })
     }
 
     fn response(&self, api: &GatewayState, ingress: &Ingress) -> pb::Ingress {
@@ -124,8 +133,7 @@ async fn create(
         enabled: true,
     };
     let guest = changed(guest, &asked.given);
-    let input = input(&asked.given)?;
-    asked.check_input(&api, &input).await?;
+    let input = asked.admit_input(&api, input(&asked.given)?).await?;
     let ingress = api.create_ingress(&asked.caller, id, input, guest).await?;
     if ingress.guest.room != asked.room {
         return Err(Error::KeyReused);
@@ -166,7 +174,7 @@ async fn change(
     let before = asked.ingress(&api, &id)?;
     let guest = Box::new(changed(before.guest, &asked.given));
     let update = Action::Update { guest };
-    let ingress = api.change_ingress(before.id, update).await?;
+    let ingress = api.change_ingress(&asked.caller, before.id, update).await?;
     Ok(Json(asked.response(&api, &ingress.ok_or(Error::NotFound)?)))
 }
 
@@ -177,7 +185,7 @@ async fn remove(
 ) -> Result<Json<pb::Done>, Error> {
     let asked = AuthorizedRequest::read(&api, room, request).await?;
     let ingress = asked.ingress(&api, &id)?;
-    api.change_ingress(ingress.id, Action::Delete).await?;
+    api.change_ingress(&asked.caller, ingress.id, Action::Delete).await?;
     Ok(Json(pb::Done {}))
 }
 
@@ -214,7 +222,7 @@ fn to_wire(ingress: &Ingress, entrance: IngestUrl) -> pb::Ingress {
     let input = match ingress.input {
         Input::Encoder { .. } => "rtmp",
         Input::Whip { .. } => "whip",
-        Input::Stream { .. } => "stream",
+        Input::Stream { .. } | Input::ViewedStream { .. } => "stream",
         Input::Url { .. } => "url",
     };
     pb::Ingress {

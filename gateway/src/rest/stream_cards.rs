@@ -14,11 +14,7 @@ use platform_http::{
     rate_limit::network_of,
     rest::{Endpoints, Operation, PathParameters, query_of},
 };
-use proto::{
-    egress::Egress,
-    id::{RoomName, StreamName},
-    time::LogTime,
-};
+use proto::{id::StreamName, time::LogTime};
 use rooms_signal::streams::StreamClient;
 use state_machine::{
     stream_cards::{self, Card, Command, StreamCards},
@@ -27,7 +23,7 @@ use state_machine::{
 use tokio::time::Instant;
 
 use super::request::RestRequest;
-use crate::{GatewayState, viewer_tokens as tokens};
+use crate::{GatewayState, api::viewing::Viewer, viewer_tokens as tokens};
 
 const CARD: &str = "/v1/streams/{stream}/card";
 /// Cards in a page of the list.
@@ -47,7 +43,7 @@ const PUT: Operation = Operation::new(
     ("PUT", CARD),
     Some("StreamCardSpec"),
     "StreamCardSpec",
-    "Writes a stream's card. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
+    "Writes a stream's card; absent fields are unchanged. Needs roomRecord for all rooms, or roomAdmin for the room stoa.stream.NAME.",
 );
 const REMOVE: Operation = Operation::new(
     ("DELETE", CARD),
@@ -69,31 +65,6 @@ pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<Gateway
     endpoints.route(SHOW, show).route(PUT, put).route(REMOVE, remove).route(LIST, list)
 }
 
-/// The live chat of a stream's viewers.
-pub(super) struct ViewersChat {
-    /// Its name.
-    pub(super) room: RoomName,
-    /// The API key that signs their passes; `None`: any that may.
-    pub(super) key: Option<String>,
-}
-
-/// The chat of a stream, if the client may play it: that of its call, or else its own.
-pub(super) async fn chat_of(
-    api: &GatewayState,
-    stream: &StreamName,
-    viewer: &StreamClient<'_>,
-) -> Result<ViewersChat, Error> {
-    let stream = admit(api, stream, viewer).await?;
-    if let Some(egress) = egress_of(api, &stream) {
-        return Ok(ViewersChat { room: egress.room, key: Some(egress.account) });
-    }
-
-    let room = stream_cards::room_of(&stream);
-    let card = api.log.read(move |rows| stream_cards::card(rows, stream.as_str())).await?;
-    card.filter(|card| card.has_chat).ok_or(Error::NotFound)?;
-    Ok(ViewersChat { room, key: None })
-}
-
 /// Pages poll it, so it shows what this node has applied, without asking the leader.
 async fn show(
     State(api): State<GatewayState>,
@@ -102,37 +73,40 @@ async fn show(
     request: Request,
 ) -> Result<impl IntoResponse, Error> {
     let (parts, _) = request.into_parts();
-    let viewer = StreamClient::of(&parts);
+    let client = StreamClient::of(&parts);
     let limit = api.limiter.limits.get().rest_user_per_second;
-    let bucket = format!("card {}", network_of(viewer.address));
+    let bucket = format!("card {}", network_of(client.address));
     api.rest_limiter.second(Instant::now(), bucket, limit)?;
-    let stream = admit(&api, &stream, &viewer).await?;
+    let viewer = api.admit_viewer(&stream, &client).await?;
 
-    let name = stream.clone();
+    let name = viewer.viewing.stream.clone();
     let rows = api.log.read(move |rows| {
         (stream_cards::card(rows, name.as_str()), stream_sessions::session(rows, name.as_str()))
     });
     let (card, session) = rows.await?;
 
-    let mut shown = describe(&api, &stream, card.as_ref(), session.as_ref());
+    let mut shown = describe(&api, &viewer, card.as_ref(), session.as_ref());
     shown.chat &= announcer.rooms_have_chat();
     if card.is_some() && !shown.live {
         let room = stream_cards::room_of(&stream);
         let token = tokens::reminder_token(&room, api.clock.now().as_secs());
+        let token = api.bind_to_viewer(token, &viewer).ok();
         // Where no key may sign for viewers, the page offers no reminder.
-        shown.reminder_token = api.config.keys.sign(None, &token).unwrap_or_default();
+        let signed = token.and_then(|token| api.config.keys.sign(None, &token).ok());
+        shown.reminder_token = signed.unwrap_or_default();
     }
     Ok(([(header::CACHE_CONTROL, "no-store")], Json(shown)))
 }
 
 fn describe(
     api: &GatewayState,
-    stream: &StreamName,
+    viewer: &Viewer,
     card: Option<&Card>,
     session: Option<&Session>,
 ) -> pb::StreamCard {
     let spec = card.cloned().map(to_wire).unwrap_or_default();
-    let call = egress_of(api, stream).map(|egress| egress.room);
+    let stream = &viewer.viewing.stream;
+    let is_call = viewer.broadcast.is_some();
     let ended = session.filter(|session| session.end_reason().is_some());
     let origin = api.config.live.origin.as_ref();
     let viewers = origin.map_or([0; 4], |origin| origin.cluster_viewers(stream));
@@ -141,9 +115,9 @@ fn describe(
         title: spec.title,
         description: spec.description,
         starts_at: spec.starts_at,
-        chat: spec.chat || call.is_some(),
-        call: call.is_some(),
-        room: call.unwrap_or_else(|| stream_cards::room_of(stream)).to_string(),
+        chat: spec.chat || is_call,
+        call: is_call,
+        room: viewer.shown_chat.to_string(),
         live: session.is_some() && ended.is_none(),
         started_at: session.map_or(0, |session| session.started_at.0),
         ended_at: ended.and_then(Session::stopped_at).map_or(0, |at| at.0),
@@ -159,7 +133,11 @@ async fn put(
     request: RestRequest,
 ) -> Result<Json<pb::StreamCardSpec>, Error> {
     require_host(&request.caller, &stream)?;
-    let pb::StreamCardSpec { title, description, starts_at, chat } = request.body()?;
+    api.log.linearizable().await?;
+    let name = stream.clone();
+    let present = api.log.read(move |rows| stream_cards::card(rows, name.as_str())).await?;
+    let present = present.map(to_wire).unwrap_or_default();
+    let pb::StreamCardSpec { title, description, starts_at, chat } = request.body_over(&present)?;
 
     let room = stream_cards::room_of(&stream);
     let starts_at = (starts_at > 0).then_some(LogTime(starts_at));
@@ -201,21 +179,6 @@ async fn list(
     let entry = |card: Card| (card.stream.to_string(), to_wire(card));
     let cards = page.into_iter().take(PAGE_CARDS).map(entry).collect();
     Ok(Json(pb::StreamCards { cards, next }))
-}
-
-/// The stream that a client gets when it plays this one.
-async fn admit(
-    api: &GatewayState,
-    stream: &StreamName,
-    viewer: &StreamClient<'_>,
-) -> Result<StreamName, Error> {
-    let origin = api.config.live.origin.as_ref().ok_or(Error::NotFound)?;
-    Ok(origin.admit_viewer(stream, viewer).await?)
-}
-
-fn egress_of(api: &GatewayState, stream: &StreamName) -> Option<Egress> {
-    let is_meant = |egress: &&Egress| egress.runs() && egress.stream == *stream;
-    api.log.state().egresses.egresses().find(is_meant).cloned()
 }
 
 /// Admits a back end and the hosts of this stream, if a stream can have the name.

@@ -10,7 +10,7 @@ use im_core::{
     config::{Config, Limits, Secret},
     hub::Hub,
     links::Links,
-    live_chat::{LeaseRequest, LiveChats, Reactions},
+    live_chat::{LeaseRequest, LiveChats, Reactions, TokenRight},
     node_api::{
         CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
         RequestError, Requests,
@@ -20,7 +20,7 @@ use im_core::{
     wire::pb,
 };
 use parking_lot::Mutex;
-use platform_auth::{Reloadable, secret::Secrets};
+use platform_auth::{Claims, Reloadable, secret::Secrets};
 use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
 use proto::{
     id::NodeId,
@@ -34,8 +34,8 @@ use proto::{
         reject::Reject,
     },
 };
-use rooms_signal::{node_api::RoomsClient, open_rooms::OpenRoomEvent};
-use state_machine::chat_invitations::ChatInvitations;
+use rooms_signal::open_rooms::OpenRoomEvent;
+use state_machine::{chat_invitations::ChatInvitations, egress::Egresses, stream_bans::StreamBans};
 use tokio::{
     sync::{Notify, oneshot},
     time::{Instant, sleep_until},
@@ -58,8 +58,6 @@ pub struct Chat(Arc<Inner>);
 #[derive(Debug)]
 pub struct Inner {
     pub(crate) shared: ApiState,
-    /// Knows whether a guest's room token still holds.
-    pub(crate) rooms: RoomsClient,
     /// Asks the application's back end about requests.
     pub(crate) reviewer: OnceLock<Arc<dyn Reviewer>>,
     pub(crate) config: Config,
@@ -103,13 +101,7 @@ pub(crate) enum Pending {
 impl Chat {
     /// Chat that reaches the node through `requests`. [`Self::run`] must run.
     #[must_use]
-    pub fn new(
-        api: &ApiState,
-        rooms: RoomsClient,
-        config: Config,
-        requests: Requests,
-        mint: Mint,
-    ) -> Self {
+    pub fn new(api: &ApiState, config: Config, requests: Requests, mint: Mint) -> Self {
         let shared = api.clone();
         let live = LiveChats::new(config.node, shared.clock.now().0);
         let tokens = Tokens::new(&config.secret, shared.keys.clone());
@@ -121,7 +113,6 @@ impl Chat {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
         Self(Arc::new(Inner {
             shared,
-            rooms,
             reviewer: OnceLock::new(),
             limits: Reloadable::new(config.limits),
             tokens: Reloadable::new(tokens),
@@ -156,6 +147,8 @@ impl Chat {
     pub async fn run(self, mut notices: NodeEvents) {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         let mut invitations = self.shared.log.subscribe::<ChatInvitations>();
+        let mut egresses = self.shared.log.subscribe::<Egresses>();
+        let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
         loop {
             let hub_at = self.hub.lock().poll_timeout();
             let live_at = self.live.lock().poll_timeout();
@@ -171,6 +164,8 @@ impl Chat {
                 () = self.earlier.notified() => {}
                 news = self.config.calls.next() => self.on_calls(news),
                 update = invitations.next() => self.push_calls(update),
+                update = egresses.next() => self.follow_broadcasts(update),
+                update = stream_bans.next() => self.follow_stream_bans(update),
             }
             let now = Instant::now();
             self.hub(|hub| hub.handle_timeout(now));
@@ -209,9 +204,24 @@ impl Chat {
                     OpenRoomEvent::Removed(room, identity) => {
                         live.follow_removal(now, &room, &identity);
                     }
+                    OpenRoomEvent::RightsChanged(meeting, bearer) => {
+                        live.follow_rights(now, &meeting, |token| {
+                            let is_meant = bearer.is_none() || bearer == token.identity;
+                            is_meant.then(|| self.right_in_live_chat(token))
+                        });
+                    }
                 }
             }
         });
+    }
+
+    /// What the token of a participant is good for now.
+    pub(crate) fn right_in_live_chat(&self, token: &Claims) -> TokenRight {
+        match self.shared.authenticator.current_permission(token) {
+            Ok(permission) if permission.can_publish_data => TokenRight::Write,
+            Ok(_) => TokenRight::Read,
+            Err(_) => TokenRight::Ended,
+        }
     }
 
     /// Whether a live chat belongs to a call and requires its room token.

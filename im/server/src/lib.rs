@@ -15,11 +15,13 @@ mod device_prober;
 mod hold;
 pub mod log;
 pub mod mint;
+mod older_level;
 mod password;
 mod password_hash;
 pub mod rest;
 pub mod review;
 pub mod socket;
+mod viewers;
 
 pub use announcer::Announcer;
 pub(crate) use announcer::announce;

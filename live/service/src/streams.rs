@@ -8,7 +8,7 @@ use live_origin::{StreamRegistry, registry::StreamInfo};
 use proto::id::{NodeId, StreamName};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{BucketFolder, Origin, Playback, Stream, StreamClient},
+    streams::{AdmittedViewer, BucketFolder, Origin, Playback, Stream, StreamClient},
 };
 use tokio::sync::mpsc;
 
@@ -76,11 +76,15 @@ impl Origin for Streams {
         &'a self,
         stream: &'a StreamName,
         watcher: &'a StreamClient<'a>,
-    ) -> BoxFuture<'a, Result<StreamName, NodeError>> {
+    ) -> BoxFuture<'a, Result<AdmittedViewer, NodeError>> {
         Box::pin(async move {
             let request = visit(Protocol::Hls, stream, watcher);
-            let admitted = self.registry.admit_request(&request).await.map_err(refusal_of)?;
-            Ok(StreamName::from(&*admitted))
+            let grant = self.registry.admit_viewer(&request).await.map_err(refusal_of)?;
+            Ok(AdmittedViewer {
+                stream: grant.stream.unwrap_or_else(|| stream.clone()),
+                lifetime: grant.lifetime,
+                label: grant.viewer.map(|label| label.to_string()),
+            })
         })
     }
 

@@ -116,6 +116,12 @@ impl Role {
     }
 }
 
+/// Whether a token is that of a host who came by a link, and so was signed by no back end.
+#[must_use]
+pub fn came_by_link(host: &Claims) -> bool {
+    host.token.other.contains_key(LINK_EXPIRY_CLAIM)
+}
+
 /// Until when the links that a caller makes may last. A participant's links end with its own right
 /// to enter.
 #[must_use]

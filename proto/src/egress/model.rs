@@ -23,6 +23,15 @@ pub const SILENT_MAX: Duration = Duration::from_hours(1);
 pub const EGRESSES_MAX: usize = 10_000;
 /// Longest name of a stream, in bytes.
 pub const STREAM_BYTES_MAX: usize = 128;
+/// Begins the stream name of an egress that has no audience. The mark is in the name, because every
+/// node and edge sees that in each request, and because it cannot change while the egress runs.
+pub const OFF_AIR_PREFIX: &str = "stoa.rec.";
+
+/// Whether a stream is that of an egress without an audience.
+#[must_use]
+pub fn is_off_air(stream: &str) -> bool {
+    stream.starts_with(OFF_AIR_PREFIX)
+}
 
 /// One room made into one stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +126,18 @@ impl Egress {
     #[must_use]
     pub const fn runs(&self) -> bool {
         !matches!(self.state, EgressState::Ended(_))
+    }
+
+    /// Whether it was started for an audience, and not only to record or to export.
+    #[must_use]
+    pub fn is_broadcast(&self) -> bool {
+        !self.spec.ends_with_room() && !is_off_air(self.stream.as_str())
+    }
+
+    /// Whether it has an audience now. Viewers' passes and invitations last as long as this holds.
+    #[must_use]
+    pub fn is_on_air(&self) -> bool {
+        self.runs() && self.is_broadcast()
     }
 
     /// Whether its files are pieces of an export that is still to come.

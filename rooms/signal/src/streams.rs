@@ -1,6 +1,6 @@
 //! The gateway's interface to the node's live streams.
 
-use std::{fmt, net::IpAddr};
+use std::{fmt, net::IpAddr, time::Duration};
 
 use axum::http::{header, request::Parts};
 use futures_util::future::BoxFuture;
@@ -34,7 +34,7 @@ pub trait Origin: Playback {
     /// The signed playback query of a stream, without `?`; empty if playback is public.
     fn sign(&self, stream: &StreamName, now_s: u64) -> String;
 
-    /// The stream that a client gets when it plays this one: the same admission as for HLS.
+    /// What a client gets when it plays this stream: the same admission as for HLS.
     ///
     /// # Errors
     /// The access rules, a ban or the back end refuse it.
@@ -42,8 +42,9 @@ pub trait Origin: Playback {
         &'a self,
         stream: &'a StreamName,
         watcher: &'a StreamClient<'a>,
-    ) -> BoxFuture<'a, Result<StreamName, NodeError>> {
-        let admitted = self.admits(stream, watcher).then(|| stream.clone());
+    ) -> BoxFuture<'a, Result<AdmittedViewer, NodeError>> {
+        let viewer = || AdmittedViewer { stream: stream.clone(), lifetime: None, label: None };
+        let admitted = self.admits(stream, watcher).then(viewer);
         Box::pin(async { admitted.ok_or_else(|| ErrorCode::StreamDenied.into()) })
     }
 
@@ -84,6 +85,17 @@ pub trait Origin: Playback {
         stream: &'a StreamName,
         who: &'a StreamClient<'a>,
     ) -> BoxFuture<'a, Result<mpsc::Sender<ViewerMessage>, NodeError>>;
+}
+
+/// The terms on which a client may play a stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AdmittedViewer {
+    /// The stream that it gets. If the back end chose another, the client must not learn the name.
+    pub stream: StreamName,
+    /// How long it may from now on, by its signature and by the back end.
+    pub lifetime: Option<Duration>,
+    /// The back end's label, by which it can be banned.
+    pub label: Option<String>,
 }
 
 /// A folder in a bucket of the configuration.

@@ -5,18 +5,27 @@ use core::time::Duration;
 
 use proto::{
     egress::Target,
-    ingress::{Action, Command, Event, EventKind, Ingress, IngressParticipant, Input, Reject},
+    id::{IngressId, RoomName},
+    ingress::{
+        Action, Command, Event, EventKind, Ingress, IngressFault, IngressParticipant, Input,
+        Reject, SHARED_BYTES_MAX,
+    },
     level::Level,
     room,
 };
 
 use crate::{
-    Domain, Transaction,
+    Domain, Tick, Transaction,
     jobs::{self, JOBS_OF_KIND_MAX, JobKind, Jobs, Policy},
+    makers::INGRESS_MAKERS,
     outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, INGRESS},
+    stream_bans,
 };
+
+/// Ingresses whose access expires in one tick at most.
+const EXPIRIES_MAX: usize = 64;
 
 /// The pull of an ingress's URL. It is named as the ingress, and exists while that is to come in.
 pub struct UrlJob;
@@ -42,6 +51,8 @@ impl Domain for Ingresses {
 
     fn level(command: &Command) -> Level {
         match command.action {
+            Action::Create { input: Input::ViewedStream { .. }, .. }
+            | Action::Finish { fault: Some(IngressFault::AccessEnded) } => Level::RELEASE_0_4,
             Action::Create { input: Input::Url { .. }, .. } | Action::Finish { .. } => Level::STORE,
             _ => Level::BASE,
         }
@@ -50,6 +61,9 @@ impl Domain for Ingresses {
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, Reject> {
         let at = snapshot::advance(tx);
         let before = tx.state().ingresses.ingress(&command.ingress).map(|one| one.guest.clone());
+        if tx.level >= Level::RELEASE_0_4 {
+            check_shared_bytes(tx, &command.action, before.as_ref())?;
+        }
         let events = tx.state_mut().ingresses.apply(at, &command)?;
         commit(tx, events, before.as_ref());
         Ok(tx.state().ingresses.ingress(&command.ingress).cloned().map(Box::new))
@@ -60,6 +74,69 @@ impl Domain for Ingresses {
         let events = tx.state_mut().ingresses.follow(at, events);
         commit(tx, events, None);
     }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        let has_expired = |ingress: &&Ingress| {
+            let until = ingress.viewed_stream().and_then(|(_, access)| access.until);
+            until.is_some_and(|until| until <= tick.now)
+        };
+        let expired = tick.state.ingresses.ingresses().filter(has_expired);
+        expired.take(EXPIRIES_MAX).map(end_access).collect()
+    }
+}
+
+/// Ends the ingresses that play a stream with the right of a viewer who is banned from it.
+pub(crate) fn follow_ban(tx: &mut Transaction<'_>, ban: &stream_bans::Target) {
+    let is_banned = |ingress: &&Ingress| {
+        ingress.viewed_stream().is_some_and(|(stream, access)| ban.names(stream, access))
+    };
+    let banned = tx.state().ingresses.ingresses().filter(is_banned);
+    for command in banned.map(end_access).collect::<Vec<_>>() {
+        // Finishing is never rejected.
+        let _ = Ingresses::apply(tx, command);
+    }
+}
+
+fn end_access(ingress: &Ingress) -> Command {
+    let action = Action::Finish { fault: Some(IngressFault::AccessEnded) };
+    Command { ingress: ingress.id.clone(), action }
+}
+
+/// Deletes the ingresses that participants made for breakout rooms which have ended. No later room
+/// has their names.
+pub(crate) fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) {
+    if ended.is_empty() {
+        return;
+    }
+
+    let of_rooms = tx.state().ingresses.ingresses().filter(|one| ended.contains(&&one.guest.room));
+    let of_participants =
+        of_rooms.filter(|one| INGRESS_MAKERS.maker_of(tx, one.id.as_str()).is_some());
+    let ids: Vec<IngressId> = of_participants.map(|one| one.id.clone()).collect();
+    for ingress in ids {
+        // Never rejected: the ingress exists.
+        let _ = Ingresses::apply(tx, Command { ingress, action: Action::Delete });
+    }
+}
+
+/// Refuses metadata for which the cluster has no bytes left. An ingress that does not grow passes.
+fn check_shared_bytes(
+    tx: &Transaction<'_>,
+    action: &Action,
+    before: Option<&IngressParticipant>,
+) -> Result<(), Reject> {
+    let added_bytes = match (action, before) {
+        (Action::Create { guest, .. }, None) => guest.shared_bytes(),
+        (Action::Update { guest }, Some(before)) => {
+            guest.shared_bytes().saturating_sub(before.shared_bytes())
+        }
+        _ => 0,
+    };
+    let taken = tx.state().ingresses.ingresses().map(|ingress| ingress.guest.shared_bytes());
+    if added_bytes > 0 && taken.sum::<usize>() + added_bytes > SHARED_BYTES_MAX {
+        return Err(Reject::SharedBytesUsedUp);
+    }
+    Ok(())
 }
 
 /// Writes the rows that events changed, and emits them. `before` is the participant of the ingress
@@ -68,6 +145,9 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>, before: Option<&IngressP
     for event in &events {
         let id = &event.ingress.id;
         tx.set_row(INGRESS, id.as_str().as_bytes(), tx.state().ingresses.row(id));
+        if event.kind == EventKind::Deleted {
+            INGRESS_MAKERS.forget(tx, id.as_str());
+        }
         tx.emit::<Rooms>(event.dismissed.iter().cloned().map(RoomEvent::Dismissed).collect());
 
         let mut announced = event.clone();

@@ -115,14 +115,14 @@ export class CallView {
     this.withChat((chat) => chat.addEarlier(messages));
   }
 
-  /** Shows a chat message, with a notice when the chat is closed. */
-  addMessage(message: Message): void {
+  /** Shows a chat message, with a notice when the chat is closed. That calls its sender `who`. */
+  addMessage(message: Message, who = message.name): void {
     this.withChat((chat) => chat.add(message));
     const seen = this.panel === "chat" && !document.hidden;
     if (message.local || seen) return;
 
     this.unread += 1;
-    if (this.panel !== "chat") this.toasts.quote({ who: message.name, words: preview(message.text) }, () => this.openPanel("chat"));
+    if (this.panel !== "chat") this.toasts.quote({ who, words: preview(message.text) }, () => this.openPanel("chat"));
     this.draw();
   }
 
@@ -347,7 +347,7 @@ export class CallView {
   }
 
   /** Does something with the chat as soon as it is loaded, in the order of the calls. */
-  private withChat(work: (chat: ChatView) => void): void {
+  withChat(work: (chat: ChatView) => void): void {
     void this.loading.then(() => this.chat && work(this.chat));
   }
 

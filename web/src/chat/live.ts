@@ -5,7 +5,7 @@ import type { LiveBatch, LiveMessage } from "@stoa/im";
 import { platform } from "@stoa/im/host";
 import { Link } from "@stoa/im/link";
 import type { Message } from "./message";
-import { readSignal, readText, type Signal } from "./live_events";
+import { readDeletion, readSignal, readText, type Signal } from "./live_events";
 import type { Twins } from "./deduplicate";
 
 /** Events of the live chat. */
@@ -14,6 +14,8 @@ export interface LiveEvents {
   earlier(messages: Message[]): void;
   /** What is said now, and did not come as a stream. */
   message(message: Message): void;
+  /** A moderator has deleted the messages that pass this test. */
+  deleted(isDeleted: (message: Message) => boolean): void;
   /** Viewers' requests to join, and the hosts' responses. */
   signal(signal: Signal): void;
 }
@@ -70,11 +72,21 @@ export class LiveChat {
   }
 
   private fresh(identity: string, told: LiveMessage[]): Message[] {
-    return told.flatMap((one) => {
+    let messages: Message[] = [];
+    for (const one of told) {
       const signal = readSignal(one);
       if (signal !== undefined) this.events.signal(signal);
+
+      const isDeleted = readDeletion(one);
+      if (isDeleted !== undefined) {
+        messages = messages.filter((message) => !isDeleted(message));
+        // One that is replayed after a reconnect must spare what its sender has written since.
+        this.events.deleted((message) => message.sentAt <= Number(one.at ?? 0) && isDeleted(message));
+      }
+
       const message = readText(one, identity);
-      return message !== undefined && this.twins.isNew("live", message) ? [message] : [];
-    });
+      if (message !== undefined && this.twins.isNew("live", message)) messages.push(message);
+    }
+    return messages;
   }
 }

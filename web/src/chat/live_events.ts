@@ -8,6 +8,7 @@ export const ASK = "stoa.ask";
 export const ASK_BACK = "stoa.ask.back";
 const INVITED = "stoa.invited";
 const DECLINED = "stoa.declined";
+const DELETED = "stoa.deleted";
 
 /** Signals between a stream's viewers and hosts. */
 export type Signal =
@@ -41,7 +42,17 @@ export function readText(one: LiveMessage, own: string): Message | undefined {
   if (text === undefined || text === "") return undefined;
   const { sender = "", name = "", at = 0 } = one;
   const id = `live ${sender} ${at} ${one.offset ?? 0}`;
-  return { id, identity: sender, name: name === "" ? sender : name, local: sender === own && one.guest === true, text, sentAt: Number(at) };
+  return { id, identity: sender, name: name === "" ? sender : name, local: sender === own && one.guest === true, text, sentAt: Number(at), viewer: one.viewer === true, guest: one.guest === true };
+}
+
+/** If a message is a moderator's deletion, the test for the earlier messages that it deletes. */
+export function readDeletion(one: LiveMessage): ((message: Message) => boolean) | undefined {
+  const { kind, data } = one.content?.custom ?? {};
+  if (one.system !== true || kind !== DELETED) return undefined;
+
+  const { who, guest, at } = readData(data);
+  // What came as a text stream is from a participant, who is a guest of the live chat.
+  return (message) => message.identity === who && (message.guest ?? true) === guest && (at === 0 || at === message.sentAt);
 }
 
 /** The signal a message is, if it is one. Viewers speak for themselves only, and answers come from the server. */
@@ -77,7 +88,7 @@ export function count(before: Counts, batch: LiveBatch): Counts {
 }
 
 /** The fields of a custom message's data: JSON in UTF-8, in base64. */
-export function readData(data: string | undefined): Record<string, unknown> {
+function readData(data: string | undefined): Record<string, unknown> {
   try {
     const bytes = Uint8Array.from(atob(data ?? ""), (char) => char.charCodeAt(0));
     const value: unknown = JSON.parse(new TextDecoder().decode(bytes));

@@ -18,13 +18,10 @@ export interface Message {
   text: string;
   /** When it was sent, by the sender's clock, in milliseconds since the epoch. */
   sentAt: number;
-}
-
-/** A piece of a message: text, or a link. */
-export interface Piece {
-  text: string;
-  /** Where it leads; undefined for plain text. */
-  href: string | undefined;
+  /** Its sender watches the stream and is not in the call. */
+  viewer?: boolean;
+  /** Its sender has no account. */
+  guest?: boolean;
 }
 
 /** Whether `message` goes under the heading of `previous`. */
@@ -37,22 +34,6 @@ export function placeFor(shown: Message[], message: Message): number {
   let place = shown.length;
   while (place > 0 && (shown[place - 1]?.sentAt ?? 0) > message.sentAt) place -= 1;
   return place;
-}
-
-/** Cuts a message into text and web links. Nothing but http and https becomes a link. */
-export function splitLinks(text: string): Piece[] {
-  const pieces: Piece[] = [];
-  let end = 0;
-  // Brackets belong to an address in pairs. Chinese and Japanese have no space after their punctuation.
-  for (const match of text.matchAll(/https?:\/\/(\([^\s<>"()]*\)|[^\s<>"()、。，！？（）])+/gi)) {
-    const url = match[0].replace(/[.,;:!?\]']+$/, "");
-    if (!URL.canParse(url)) continue;
-    if (match.index > end) pieces.push({ text: text.slice(end, match.index), href: undefined });
-    pieces.push({ text: url, href: url });
-    end = match.index + url.length;
-  }
-  if (end < text.length) pieces.push({ text: text.slice(end), href: undefined });
-  return pieces;
 }
 
 /** `text` as it is sent and shown: without outer space, not longer than allowed; empty is nothing. */

@@ -6,10 +6,19 @@ import { isTouch, sends } from "../core/keys";
 import { locale } from "../core/words";
 import { t } from "../words/chat";
 import { hue } from "../call/model";
-import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, splitLinks, tidyMessage, type Message } from "./message";
+import { splitLinks } from "./links";
+import { continues, MESSAGE_CHARS_MAX, MESSAGES_MAX, placeFor, tidyMessage, type Message } from "./message";
 
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 60;
+
+/** What the panel knows of the call's stream. */
+export interface ChatAudience {
+  /** Viewers read what is written now. */
+  isOnAir: boolean;
+  /** Deletes a viewer's message for everybody. Only hosts have it. */
+  deleteMessage: ((message: Message) => Promise<void>) | undefined;
+}
 
 /** The panel: a log and a field. It outlives the view of a call that breaks off, with what is being written. */
 export class ChatView {
@@ -20,7 +29,9 @@ export class ChatView {
   private readonly empty = h("p", { class: "empty", text: t("emptyUnkept") });
   private readonly input: HTMLTextAreaElement;
   private readonly failure = h("p", { class: "chat-failure", attrs: { role: "alert" } });
+  private readonly onAirNote = h("p", { class: "chat-on-air", text: t("onAir"), attrs: { id: "chat-on-air", role: "status" } });
   private readonly shown: Shown[] = [];
+  private deleteMessage: ChatAudience["deleteMessage"];
 
   constructor() {
     this.input = h("textarea", {
@@ -35,7 +46,29 @@ export class ChatView {
       void this.submit();
     });
     this.failure.hidden = true;
-    this.element = h("div", { class: "chat" }, this.empty, this.log, this.failure, form);
+    this.onAirNote.hidden = true;
+    this.element = h("div", { class: "chat" }, this.empty, this.log, this.failure, this.onAirNote, form);
+  }
+
+  /** Tells writers whether viewers read along, and lets a host delete the viewers' messages. */
+  setAudience({ isOnAir, deleteMessage }: ChatAudience): void {
+    show(this.onAirNote, isOnAir);
+    if (isOnAir) this.input.setAttribute("aria-describedby", this.onAirNote.id);
+    else this.input.removeAttribute("aria-describedby");
+
+    this.deleteMessage = deleteMessage;
+    this.element.classList.toggle("moderates", deleteMessage !== undefined);
+  }
+
+  /** Takes messages out of the log. */
+  remove(isDeleted: (message: Message) => boolean): void {
+    for (const one of this.shown.filter(({ message }) => isDeleted(message))) {
+      const index = this.shown.indexOf(one);
+      one.element.remove();
+      this.shown.splice(index, 1);
+      this.showHead(index);
+    }
+    show(this.empty, this.shown.length === 0);
   }
 
   /** Shows a message. */
@@ -64,13 +97,37 @@ export class ChatView {
 
   private insert(message: Message, index: number): void {
     const item = messageItem(message);
+    if (message.viewer === true) item.head.append(this.deleteButton(message));
     this.log.insertBefore(item.element, this.shown[index]?.element ?? null);
     this.shown.splice(index, 0, item);
-    for (const at of [index, index + 1]) {
-      const one = this.shown[at];
-      one?.head.classList.toggle("hidden", continues(this.shown[at - 1]?.message, one.message));
-    }
+    this.showHead(index);
+    this.showHead(index + 1);
     show(this.empty, false);
+  }
+
+  private showHead(index: number): void {
+    const one = this.shown[index];
+    const previous = this.shown[index - 1]?.message;
+    // Each line of a viewer has its own mark.
+    const isMarked = one?.message.viewer === true || previous?.viewer === true;
+    one?.head.classList.toggle("hidden", !isMarked && continues(previous, one.message));
+  }
+
+  /** The message leaves the log when the deletion comes back through the live chat. */
+  private deleteButton(message: Message): HTMLElement {
+    const press = async () => {
+      try {
+        await this.deleteMessage?.(message);
+        show(this.failure, false);
+      } catch {
+        setText(this.failure, t("notDeleted"));
+        show(this.failure, true);
+      }
+    };
+    const label = t("deleteOf", { name: message.name });
+    const button = h("button", { class: "quiet chat-delete", attrs: { type: "button", "aria-label": label, title: label }, on: { click: () => void press() } });
+    setIcon(button, "trash");
+    return button;
   }
 
   private scrollToEnd(): void {
@@ -118,6 +175,8 @@ function messageItem(message: Message): Shown {
   const sent = new Date(message.sentAt);
   const time = h("time", { text: clock(sent), attrs: { datetime: sent.toISOString() } });
   const head = h("div", { class: "chat-head" }, h("span", { class: "chat-name", text: message.local ? t("you") : message.name, attrs: { dir: "auto" } }), time);
+  // Before the name, which a viewer chooses freely.
+  if (message.viewer === true) head.prepend(h("span", { class: "chat-viewer", text: t("viewer") }));
   const body = h("p", { class: "chat-text", attrs: { dir: "auto" } }, ...splitLinks(message.text).map(({ text, href }) => (href === undefined ? document.createTextNode(text) : link(text, href))));
   const element = h("article", { class: message.local ? "own" : "" }, head, body);
   element.style.setProperty("--hue", String(hue(message.identity)));

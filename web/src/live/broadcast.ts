@@ -2,7 +2,7 @@
 
 import { Api, Refusal } from "../core/api";
 import { t } from "../words/meeting";
-import { MIXING_DISABLED, onlyRecords, RECORDING_ALONE_NAMES, runs, type Audience, type Mix, type Wish } from "./model";
+import { MIXING_DISABLED, onlyRecords, RECORDING_ALONE_NAMES, runs, TOO_MANY_EGRESSES, type Audience, type Mix, type Wish } from "./model";
 
 /** How often it is asked while the room is live. */
 const EVERY_MS = 5_000;
@@ -54,7 +54,7 @@ export class Broadcast {
     let hasFailed = false;
     try {
       const audience = await this.api().get<Audience>(this.path("audience"));
-      const needsMix = rightsOf(this.token()).direct && (this.watched || runs(this.mix) || audience.live === true);
+      const needsMix = rightsOf(this.token()).direct && (this.watched || runs(this.mix) || audience.live === true || audience.onAir === true);
       const mix = needsMix ? await this.find() : undefined;
       if (turn !== this.turn) return;
 
@@ -66,7 +66,7 @@ export class Broadcast {
       hasFailed = true;
       this.isPossible = true;
       // A notice too many is better than a recording that nobody is told of.
-      if (this.audience?.live !== true) this.audience = { recording: this.isCaptured() };
+      if (this.audience?.live !== true) this.audience = { recording: this.isCaptured(), onAir: this.audience?.onAir === true };
     }
     if (this.over) return;
     this.changed();
@@ -79,17 +79,18 @@ export class Broadcast {
     if (on) void this.look();
   }
 
-  /** Goes live. A recording that runs goes on in the same egress. */
+  /** Goes live. A recording that a host began goes on in the stream's egress. One of a back end is left alone. */
   async start(wish: Wish): Promise<void> {
-    if (onlyRecords(await this.find())) await this.change({ ...wish, recording: {} });
-    else await this.create(wish);
+    const mix = await this.find();
+    if (onlyRecords(mix) && mix?.spec?.recording?.names === RECORDING_ALONE_NAMES) await this.replace(mix, { ...wish, onAir: true, recording: {} });
+    else await this.create({ ...wish, onAir: true });
     await this.look();
   }
 
   /** Records the room, in the egress of its stream if it is live. */
   async startRecording(): Promise<void> {
     const mix = await this.find();
-    if (!runs(mix)) await this.create({ layout: "screen", names: true, recording: { names: RECORDING_ALONE_NAMES } });
+    if (!runs(mix)) await this.create({ onAir: false, layout: "screen", names: true, recording: { names: RECORDING_ALONE_NAMES } });
     else if (mix.spec?.recording === undefined) await this.change({ recording: {} });
     await this.look();
   }
@@ -127,6 +128,19 @@ export class Broadcast {
     clearTimeout(this.timer);
   }
 
+  /** The new egress starts first if the room may have two, so that a refusal leaves the old one running. */
+  private async replace(old: Mix, wish: Wish): Promise<void> {
+    const stopOld = () => this.api().ask("DELETE", this.path(`egress/${old.id}`));
+    try {
+      await this.create(wish);
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.code !== TOO_MANY_EGRESSES) throw error;
+      await stopOld();
+      return this.create(wish);
+    }
+    await stopOld();
+  }
+
   private async create(wish: Partial<Wish>): Promise<void> {
     try {
       this.mix = await this.api().ask<Mix>("POST", this.path("egress"), wish);
@@ -140,7 +154,7 @@ export class Broadcast {
   private again(hasFailed: boolean): void {
     clearTimeout(this.timer);
     const close = this.watched || (runs(this.mix) && this.mix.state !== "live");
-    const goesOn = hasFailed || this.isCaptured() || this.audience?.live === true || this.audience?.recording === true || runs(this.mix);
+    const goesOn = hasFailed || this.isCaptured() || this.audience?.live === true || this.audience?.onAir === true || this.audience?.recording === true || runs(this.mix);
     if (close || goesOn) this.timer = setTimeout(() => void this.look(), close ? EVERY_MS_CLOSE : EVERY_MS);
   }
 

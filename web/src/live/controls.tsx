@@ -32,6 +32,7 @@ export class LiveControls implements Feature {
   private readonly broadcast: Broadcast;
   private readonly requests = new Requests();
   private wasRecording = false;
+  private wasOnAir = false;
   /** Whether the notice of a recording is still to be acknowledged. */
   private isNews = false;
   private nextLook: ReturnType<typeof setTimeout> | undefined;
@@ -40,6 +41,11 @@ export class LiveControls implements Feature {
   constructor(private readonly page: LivePage) {
     this.broadcast = new Broadcast(page.name, page.token, page.isCaptured, () => this.onChange());
     void this.broadcast.look();
+  }
+
+  /** Whether viewers can read what is written in the call now. */
+  get isOnAir(): boolean {
+    return this.wasOnAir;
   }
 
   /** The room's stream or recording may have begun or ended. */
@@ -134,6 +140,11 @@ export class LiveControls implements Feature {
       if (!isRecording) this.page.say(t("recordingStopped"));
     }
 
+    // The room itself says nothing new when a recorded call goes on air.
+    const isOnAir = this.broadcast.audience?.onAir === true;
+    if (isOnAir && !this.wasOnAir && this.rights().direct) this.page.announce();
+
+    this.wasOnAir = isOnAir;
     this.wasRecording = isRecording;
     this.page.redraw();
   }

@@ -10,7 +10,7 @@ import type { Problem } from "../core/problem";
 import { watchLink } from "../watch/place";
 import { t } from "../words/meeting";
 import type { Broadcast } from "./broadcast";
-import { isLive, LAYOUTS, type Mix, readTargets, runs, TITLE_CHARS_MAX, type Wish } from "./model";
+import { LAYOUTS, type Mix, onlyRecords, readTargets, runs, TITLE_CHARS_MAX, type Wish } from "./model";
 
 /** How long the button to end it waits for its second press. */
 const SURE_MS = 4_000;
@@ -21,7 +21,7 @@ type Look = Pick<Wish, "layout" | "names" | "watermark">;
 
 /** The content of the dialog. */
 export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
-  const mix = isLive(broadcast.audience, broadcast.mix) && runs(broadcast.mix) ? broadcast.mix : undefined;
+  const mix = runs(broadcast.mix) && !onlyRecords(broadcast.mix) ? broadcast.mix : undefined;
   // What was chosen here and is not the server's yet.
   const [draft, setDraft] = useState<Partial<Look>>({});
   const [targets, setTargets] = useState("");
@@ -147,7 +147,8 @@ function Before({ targets, setTargets, isBusy }: { targets: string; setTargets(t
 }
 
 function During({ mix, stop }: { mix: Mix; stop(): void }): JSX.Element {
-  const { stream, playback, targets = [] } = mix;
+  const { stream, targets = [] } = mix;
+  const playback = mix.spec?.onAir === false ? undefined : mix.playback;
   // What cannot be taken back wants a second press.
   const [isSure, setSure] = useFading<true>(SURE_MS);
 

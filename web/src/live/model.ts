@@ -13,7 +13,7 @@ export const TITLE_CHARS_MAX = 40;
 
 /**
  * The file names of a recording that is made without going live. One beside a stream keeps the default names, by which
- * viewers can go back in it. So every host's page can tell from the egress what it was started for.
+ * viewers can go back in it.
  */
 export const RECORDING_ALONE_NAMES = "{inputName}-{startTime}";
 
@@ -36,13 +36,15 @@ export interface Mix {
   stream: string;
   state: string;
   playback?: Playback;
-  spec?: { layout?: string; names?: boolean; watermark?: string; recording?: { names?: string } };
+  spec?: { onAir?: boolean; layout?: string; names?: boolean; watermark?: string; recording?: { names?: string } };
   targets?: Target[];
 }
 
 /** The status that every participant sees, from `GET /v1/rooms/{room}/audience`. */
 export interface Audience {
   live?: boolean;
+  /** Viewers can read the chat, also while the stream is still starting. */
+  onAir?: boolean;
   /** In milliseconds since 1970. */
   since?: string | number;
   viewers?: number;
@@ -55,6 +57,8 @@ export interface Audience {
 
 /** The code of an error that says the same (docs/reference/errors.md). */
 export const MIXING_DISABLED = "4103";
+/** The code of the error that the room may run no further egress. */
+export const TOO_MANY_EGRESSES = "4102";
 
 /** The requested egress options. */
 export interface Wish {
@@ -62,6 +66,8 @@ export interface Wish {
   names: boolean;
   watermark: string;
   targets?: string[];
+  /** False: it has no audience. It cannot be changed. */
+  onAir?: boolean;
   /** Null stops it. */
   recording?: { names?: string } | null;
 }
@@ -73,17 +79,12 @@ export function runs(mix: Mix | undefined): mix is Mix {
 
 /** Whether an egress runs only to record. */
 export function onlyRecords(mix: Mix | undefined): boolean {
-  return runs(mix) && mix.spec?.recording?.names === RECORDING_ALONE_NAMES && (mix.targets ?? []).length === 0;
+  return runs(mix) && mix.spec?.onAir === false && (mix.targets ?? []).length === 0;
 }
 
-/**
- * Whether to say that the room is live. A recording is a stream too, which nobody has the address of: it counts from
- * its first viewer on. `mix` is what a host knows.
- */
+/** Whether to say that the room is live. `mix` is what a host knows. */
 export function isLive(audience: Audience | undefined, mix: Mix | undefined): boolean {
-  if (runs(mix) && !onlyRecords(mix)) return true;
-  if (audience?.live !== true) return false;
-  return audience.recording !== true || audience.pushed === true || (audience.viewers ?? 0) > 0;
+  return (runs(mix) && !onlyRecords(mix)) || audience?.live === true || audience?.onAir === true;
 }
 
 /** Parses one URL per line. Throws a user-facing error for an invalid one. */

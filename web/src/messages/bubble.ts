@@ -1,7 +1,7 @@
 // Message bubble.
 
 import { type CallSummary, callSummary, type Client, type Conversation, type Message, type Outgoing } from "@stoa/im";
-import { splitLinks } from "../chat/message";
+import { splitLinks } from "../chat/links";
 import { hue } from "../call/model";
 import { ownBase } from "../core/base";
 import { h } from "../core/dom";

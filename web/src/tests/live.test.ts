@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ASK, ASKED_MS, count, NO_COUNTS, readSignal, readText, stand, type Signal, type Standing } from "../chat/live_events";
+import { ASK, ASKED_MS, count, NO_COUNTS, readDeletion, readSignal, readText, stand, type Signal, type Standing } from "../chat/live_events";
 import { peaks, summary } from "../console/live/history";
 import { rightsOf } from "../live/broadcast";
 import { lasted, readTargets, TARGETS_MAX } from "../live/model";
@@ -35,6 +35,16 @@ test("a viewer stands where the last thing told about it leaves it, unless that 
   assert.equal(from([invited(now - 6 * 60_000)]).kind, "watching");
   assert.deepEqual(from([asked(now - 2), { kind: "declined", identity: "me", at: now }]), { kind: "watching", declined: true });
   assert.deepEqual(from([asked(now - 2), { kind: "withdrew", identity: "me", name: "", at: now }]), { kind: "watching", declined: false });
+});
+
+test("a viewer's message is marked, and only the server's deletion of it counts", () => {
+  const said = { sender: "viewer-1", name: "Host", guest: true, viewer: true, at: "5", content: { text: { text: "hello" } } };
+  const message = readText(said, "host");
+  assert.ok(message?.viewer);
+
+  const deletion = (at: number) => ({ system: true, content: { custom: { kind: "stoa.deleted", data: data({ who: "viewer-1", guest: true, at }) } } });
+  assert.deepEqual([5, 0, 6].map((at) => readDeletion(deletion(at))?.(message)), [true, true, false]);
+  assert.equal(readDeletion({ ...deletion(5), system: false }), undefined);
 });
 
 test("hosts see who waits, the first first, until somebody answered", () => {

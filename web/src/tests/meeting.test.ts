@@ -62,12 +62,12 @@ test("fifty arrivals make two sentences", ({ mock }) => {
   assert.deepEqual(said, ["pupil-1 1", "pupil-2 49", "teacher 1"]);
 });
 
-test("a recording counts as live as soon as anybody outside can be seeing it", () => {
-  const recorded = { live: true, recording: true };
-  assert.deepEqual([{}, { live: true }, recorded, { ...recorded, viewers: 1 }, { ...recorded, pushed: true }].map((audience) => isLive(audience, undefined)), [false, true, false, true, true]);
+test("a call is live from the start of a broadcast, and never by a recording alone", () => {
+  const recorded = { recording: true };
+  assert.deepEqual([{}, recorded, { onAir: true }, { ...recorded, live: true }].map((audience) => isLive(audience, undefined)), [false, false, true, true]);
 
-  const alone: Mix = { id: "", stream: "", state: "live", spec: { recording: { names: RECORDING_ALONE_NAMES } } };
-  const beside: Mix = { ...alone, spec: { recording: {} } };
+  const alone: Mix = { id: "", stream: "", state: "live", spec: { onAir: false, recording: { names: RECORDING_ALONE_NAMES } } };
+  const beside: Mix = { ...alone, spec: { onAir: true, recording: {} } };
   assert.deepEqual([alone, beside, { ...alone, targets: [{ url: "" }] }].map(onlyRecords), [true, false, false]);
   assert.deepEqual([isLive(recorded, alone), isLive(recorded, beside)], [false, true]);
 });

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hue, initials } from "../call/model";
-import { badge, continues, splitLinks, tidyMessage, type Message } from "../chat/message";
+import { splitLinks } from "../chat/links";
+import { badge, continues, tidyMessage, type Message } from "../chat/message";
 import { fileLink } from "../core/base";
 import { groupDevices } from "../core/media/devices";
 import { inviteLink, parseOptions, tidyName } from "../core/options";

@@ -25,9 +25,10 @@ test("a stream that is not live says when it starts, that it is late, or how lon
   assert.equal(durationText(0), "1 min");
 });
 
-test("a call's name and chat outlast its stream, but not a stream that takes its name", () => {
+test("a call's name outlasts its stream and its chat does not, and a stream that takes its name has neither", () => {
   const ofCall = readCard({ call: true, chat: true, room: "hall", live: true });
   assert.equal(readCard({ room: "stoa.stream.show" }, ofCall).room, "hall");
+  assert.equal(readCard({ room: "stoa.stream.show" }, ofCall).chat, false);
   assert.equal(readCard({ room: "stoa.stream.show", live: true }, ofCall).chat, false);
 });
 

@@ -34,11 +34,11 @@ type WireCard = Partial<Omit<Card, Times> & Record<Times, string>>;
 
 const EMPTY = { title: "", description: "", chat: false, room: "", call: false, live: false, viewers: 0, reminderToken: "" };
 
-/** The card after an answer. A call's name and chat outlast its stream. */
+/** The card after an answer. A call's name outlasts its stream; its chat ends with it. */
 export function readCard(wire: WireCard, before?: Card): Card {
   const times = { startsAt: Number(wire.startsAt ?? 0), startedAt: Number(wire.startedAt ?? 0), endedAt: Number(wire.endedAt ?? 0) };
   const card = { ...EMPTY, ...wire, ...times };
-  return before?.call === true && !card.call && !card.live ? { ...card, call: true, chat: before.chat, room: before.room } : card;
+  return before?.call === true && !card.call && !card.live ? { ...card, call: true, chat: false, room: before.room } : card;
 }
 
 /** The path of a stream's card, without a signature. */

@@ -40,7 +40,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
   const { kind } = playback.player.state;
   const [edits, setEdits] = useState(0);
   const card = useCard(place, `${kind} ${edits}`);
-  const title = card?.title || (card?.call ? card.room : place.stream);
+  const title = card?.title || (card?.call && !card.room.startsWith("stoa.stream.") ? card.room : place.stream);
   useEffect(() => {
     document.title = [title, ...(kind === "playing" ? [t("live")] : []), brandName()].join(" · ");
   }, [title, kind]);
@@ -54,6 +54,9 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
     setChat(opened);
     return () => opened?.close();
   }, [talk, chatRoom]);
+  useEffect(() => {
+    if (card?.chat) chat?.enterIfRefused();
+  }, [card]);
 
   const [dialog, setDialog] = useState<"share" | "edit">();
   const share = usePart(() => import("./dialogs/share"), dialog === "share");

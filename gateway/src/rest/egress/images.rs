@@ -32,7 +32,9 @@ pub(super) fn apply(
         canvas.backdrop = given.background_image.clone().filter(|name| !name.is_empty());
     }
     if fields.contains_key("logo") {
-        canvas.logo = given.logo.as_ref().map(logo).transpose()?;
+        let changed =
+            super::spec::object_over(fields.get("logo"), canvas.logo.as_ref().map(to_wire))?;
+        canvas.logo = changed.as_ref().map(logo).transpose()?;
     }
     Ok(())
 }

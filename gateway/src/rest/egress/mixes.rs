@@ -30,7 +30,7 @@ const SET: Operation = Operation::new(
     ("PUT", PATH),
     Some("StreamMixSpec"),
     "StreamMix",
-    "Mixes several streams into this one, or replaces the inputs and settings of its mix. Needs roomRecord for all rooms.",
+    "Mixes several streams into this one, or changes its mix; absent fields are unchanged. Needs roomRecord for all rooms.",
 );
 const SHOW: Operation = Operation::new(
     ("GET", PATH),
@@ -55,17 +55,28 @@ async fn set(
         return Err(ErrorCode::LiveDisabled.into());
     }
     let pb::StreamMixSpec { inputs, output } = request.body()?;
-    let mut spec = Box::new(read_output(&api, &request, &output.unwrap_or_default()).await?);
+    let running = find(&api, &stream).await?;
+    let before = running.as_ref().map(|(_, egress)| api.open_targets(&egress.spec.targets));
+    let before = before.unwrap_or_default();
+    let present = running.as_ref().map(|(_, egress)| EgressSpec {
+        targets: before.iter().map(|target| target.plain.clone()).collect(),
+        ..egress.spec.clone()
+    });
+    let output = output.unwrap_or_default();
+    let mut spec = Box::new(read_output(&api, &request, &output, present).await?);
+
     let input =
         |given: pb::StreamMixInputSpec| MixInput { stream: given.stream.into(), name: given.name };
-    let inputs = inputs.into_iter().map(input).collect();
+    let has_inputs = request.fields.get("inputs").is_some_and(serde_json::Value::is_array);
+    let inputs = match &running {
+        Some((mix, _)) if !has_inputs => mix.inputs.clone(),
+        _ => inputs.into_iter().map(input).collect(),
+    };
 
-    let running = find(&api, &stream).await?.map(|(_, egress)| egress);
-    let before = running.as_ref().map(|egress| api.open_targets(&egress.spec.targets));
     let account = request.caller.key.clone();
-    spec.targets = api.store_targets(&account, &spec.targets, &before.unwrap_or_default()).await?;
+    spec.targets = api.store_targets(&account, &spec.targets, &before).await?;
 
-    let (egress, action) = if let Some(egress) = running {
+    let (egress, action) = if let Some((_, egress)) = running {
         (egress.id, Action::Update { inputs, spec })
     } else {
         let quota = api.config.live.quota;
@@ -109,14 +120,18 @@ async fn find(api: &GatewayState, stream: &StreamName) -> Result<Option<(Mix, Eg
     Ok(egress.filter(Egress::runs).map(|egress| (mix, egress)))
 }
 
-/// The spec of the egress: the defaults, and what `output` says.
+/// The spec of the egress: the present one or the defaults, and what `output` says.
 async fn read_output(
     api: &GatewayState,
     request: &RestRequest,
     given: &pb::BypassSpec,
+    present: Option<EgressSpec>,
 ) -> Result<EgressSpec, Error> {
     if given.stream.is_some() {
         return Err(Error::Malformed("output.stream: the path names the stream"));
+    }
+    if given.on_air == Some(false) {
+        return Err(Error::Malformed("output.onAir: a mix is always on air"));
     }
     let fields = request.fields.get("output").and_then(serde_json::Value::as_object);
     let mut fields = fields.cloned().unwrap_or_default();
@@ -129,8 +144,11 @@ async fn read_output(
         return Err(NodeError::new(ErrorCode::MalformedRequest, message).into());
     }
 
-    let mut spec = EgressSpec::default();
-    spec::begin(&mut spec, given);
+    let mut spec = present.unwrap_or_else(|| {
+        let mut spec = EgressSpec::default();
+        spec::begin(&mut spec, given);
+        spec
+    });
     spec::apply(&mut spec, given, &fields)?;
     images::check(&api.config.live.images, given).await?;
     Ok(spec)
@@ -143,7 +161,10 @@ fn to_wire(api: &GatewayState, request: &RestRequest, mix: &Mix, egress: &Egress
     pb::StreamMix {
         stream: mix.stream.to_string(),
         inputs: mix.inputs.iter().map(input).collect(),
-        output: Some(spec::to_wire(egress, api.playback(&request.parts.headers, &mix.stream))),
+        output: Some(spec::to_wire(
+            egress,
+            api.playback(&request.caller, &request.parts.headers, &mix.stream),
+        )),
     }
 }
 

@@ -3,10 +3,11 @@
 //!
 //! The path without an id addresses the room's newest egress. `spec` converts the egress spec,
 //! `recording` its recording settings, `images` its logo and background; `streams` describes
-//! streams. `mixes` serves the egresses that mix live streams.
+//! streams; `naming` names them. `mixes` serves the egresses that mix live streams.
 
 mod images;
 mod mixes;
+mod naming;
 mod recording;
 mod spec;
 mod streams;
@@ -25,18 +26,16 @@ use platform_http::{
     rest::{Endpoints, Operation, encode, idempotency_key, respond},
 };
 use proto::{
-    egress::{Egress, EgressSpec, command::StreamNaming},
-    id::{RoomName, StreamName},
+    egress::{Egress, EgressSpec},
+    id::RoomName,
 };
 use rooms_signal::streams::StreamClient;
 use serde::Deserialize;
 use tokio::time::Instant;
 
+use self::naming::NewEgress;
 use super::request::RestRequest;
-use crate::{
-    GatewayState,
-    api::egress::{egress_id, stream_name},
-};
+use crate::{GatewayState, api::egress::egress_id};
 
 const ONE: &str = "/v1/rooms/{room}/egress";
 const NAMED: &str = "/v1/rooms/{room}/egress/{id}";
@@ -64,7 +63,7 @@ const STOP_NEWEST: Operation = Operation::new(
     ("DELETE", ONE),
     None,
     "Bypass",
-    "Stops the room's newest egress. Its URLs stay reserved for an hour.",
+    "Stops the room's newest egress, and ends its viewers' passes. Its name stays reserved for an hour.",
 );
 const SHOW: Operation = Operation::new(
     ("GET", NAMED),
@@ -82,7 +81,7 @@ const STOP: Operation = Operation::new(
     ("DELETE", NAMED),
     None,
     "Bypass",
-    "Stops an egress. Its URLs stay reserved for an hour.",
+    "Stops an egress, and ends its viewers' passes. Its name stays reserved for an hour.",
 );
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
@@ -139,16 +138,12 @@ async fn start(
     spec::begin(&mut spec, &given);
     spec::apply(&mut spec, &given, &request.fields)?;
     images::check(&api.config.live.images, &given).await?;
-    let stream = match given.stream.as_deref().map(StreamName::from) {
-        Some(name) => {
-            api.check_stream_name(&request.caller, &name, &StreamClient::of(&request.parts))?;
-            StreamNaming::Exactly(name)
-        }
-        None => StreamNaming::Again { or: stream_name() },
-    };
     // The same key makes the same egress, whichever node is asked.
     let bits = key.as_ref().and_then(|key| key.first_chunk().copied());
     let id = egress_id(bits.unwrap_or_else(rand::random));
+    let new =
+        NewEgress { caller: &request.caller, id: &id, room: &room, given: &given, spec: &spec };
+    let stream = new.naming(&api, &StreamClient::of(&request.parts))?;
     let egress = api.start_egress(&request.caller, id, room.clone(), stream, spec).await?;
     if egress.room != room {
         return Err(Error::KeyReused);
@@ -181,6 +176,9 @@ async fn change(
     if given.stream.as_deref().is_some_and(|name| name != egress.stream.as_str()) {
         return Err(Error::Malformed("the stream name cannot be changed"));
     }
+    if given.on_air.is_some_and(|on_air| on_air != egress.is_broadcast()) {
+        return Err(Error::field("onAir", "it cannot be changed; start another egress"));
+    }
     images::check(&api.config.live.images, &given).await?;
     let change = |spec: &mut EgressSpec| spec::apply(spec, &given, &request.fields);
     let egress = api.update_egress_spec(&request.caller, egress, version, change).await?;
@@ -198,7 +196,7 @@ async fn stop(
 }
 
 fn to_wire(api: &GatewayState, request: &RestRequest, egress: &Egress) -> pb::Bypass {
-    spec::to_wire(egress, api.playback(&request.parts.headers, &egress.stream))
+    spec::to_wire(egress, api.playback(&request.caller, &request.parts.headers, &egress.stream))
 }
 
 /// An egress, with its version as the entity tag.

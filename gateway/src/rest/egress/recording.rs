@@ -10,6 +10,8 @@ use proto::{
 };
 use serde_json::{Map, Value};
 
+use super::spec::object_over;
+
 /// Default screenshot interval.
 const SCREENSHOT_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -20,20 +22,22 @@ pub(super) fn apply(
     fields: &Map<String, Value>,
 ) -> Result<(), Error> {
     if fields.contains_key("recording") {
-        spec.recording = given.recording.as_ref().map(|given| Recording {
+        let present = spec.recording.as_ref().map(recording);
+        spec.recording = object_over(fields.get("recording"), present)?.map(|given| Recording {
             audio_only: given.audio_only,
             file_for: match given.file_minutes {
                 0 => Recording::default().file_for,
                 minutes => Duration::from_secs(60 * u64::from(minutes)),
             },
-            input_name: given.input_name.clone(),
-            names: given.names.clone(),
+            input_name: given.input_name,
+            names: given.names,
         });
     }
     if fields.contains_key("screenshots") {
+        let every = spec.screenshots.as_ref().map_or(SCREENSHOT_INTERVAL, |present| present.every);
         spec.screenshots = given.screenshots.map(|given| Screenshots {
             every: match given.every_seconds {
-                0 => SCREENSHOT_INTERVAL,
+                0 => every,
                 seconds => Duration::from_secs(seconds.into()),
             },
         });

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use im_core::wire::pb;
+use im_server::rest::message::parse_over;
 use platform_http::Error;
 use proto::{
     egress::{
@@ -14,6 +15,7 @@ use proto::{
     unit::Bitrate,
 };
 use rooms_signal::streams::{Pull, PullState};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::{images, recording};
@@ -61,6 +63,15 @@ pub(super) fn apply(
     recording::apply(spec, given, fields)
 }
 
+/// The object in a field of a request, as a change of `present`. `None` if the field is null.
+pub(super) fn object_over<T: pb::Json + DeserializeOwned + Default>(
+    field: Option<&Value>,
+    present: Option<T>,
+) -> Result<Option<T>, Error> {
+    let given = field.and_then(Value::as_object).cloned();
+    given.map(|given| parse_over(&present.unwrap_or_default(), given)).transpose()
+}
+
 fn layout(before: &Layout, given: &pb::BypassSpec) -> Result<Layout, Error> {
     let name = given.layout.as_deref().unwrap_or_else(|| match before {
         _ if !given.boxes.is_empty() => "custom",
@@ -72,7 +83,9 @@ fn layout(before: &Layout, given: &pb::BypassSpec) -> Result<Layout, Error> {
         "grid" => Layout::Grid,
         "speaker" => Layout::Speaker,
         "screen" => Layout::Screen,
+        "single" if given.identity.is_none() && name == layout_name(before) => before.clone(),
         "single" => Layout::Single { identity: who },
+        "custom" if given.boxes.is_empty() && name == layout_name(before) => before.clone(),
         "custom" => Layout::Custom(given.boxes.iter().map(region).collect::<Result<_, _>>()?),
         _ => {
             return Err(Error::Malformed(
@@ -186,7 +199,7 @@ pub(super) fn to_wire(egress: &Egress, playback: PlaybackUrls) -> pb::Bypass {
         .to_owned(),
         version: egress.version,
         playback: Some(self::playback(playback)),
-        spec: Some(spec(&egress.spec)),
+        spec: Some(pb::BypassSpec { on_air: Some(egress.is_broadcast()), ..spec(&egress.spec) }),
         targets: egress.spec.targets.iter().zip(&egress.pushes).map(target).collect(),
         created_at: egress.created_at.0,
         node: egress.holder.map(|holder| holder.node.0.into()),
@@ -232,6 +245,7 @@ fn spec(spec: &EgressSpec) -> pb::BypassSpec {
     let Colour { red, green, blue } = spec.canvas.background;
     pb::BypassSpec {
         stream: None,
+        on_air: None,
         layout: Some(layout_name(&spec.layout).to_owned()),
         identity,
         boxes,

@@ -13,7 +13,10 @@ use axum::{
 };
 use im_core::wire::pb;
 use im_server::{Announcer, rest::message::message};
-use platform_auth::{AuthError, SignError, Token, WATCHES_CLAIM};
+use platform_auth::{
+    AuthError, Claims, SignError, Token, WATCHES_CLAIM,
+    viewing::{self, Viewing},
+};
 use platform_http::{
     Caller, Error,
     client_address::address,
@@ -23,14 +26,16 @@ use platform_http::{
 };
 use proto::{
     egress::{Egress, EgressState},
+    error::ErrorCode,
     id::{RoomName, StreamName},
     room::model::NAME_BYTES_MAX,
 };
 use rooms_signal::streams::StreamClient;
 use serde_json::json;
+use state_machine::{stream_bans, stream_cards};
 use tokio::time::Instant;
 
-use super::{request::RestRequest, stream_cards::chat_of};
+use super::request::RestRequest;
 use crate::{GatewayState, viewer_tokens as tokens};
 
 const PASS: &str = "/v1/streams/{stream}/pass";
@@ -116,15 +121,28 @@ async fn chat_token(
     let referer = parts.headers.get(header::REFERER).and_then(|value| value.to_str().ok());
     let query = parts.uri.query().unwrap_or_default();
     let watcher = StreamClient { query, referer, address };
-    let chat = chat_of(&api, &StreamName::from(stream), &watcher).await?;
+    let viewer = api.admit_viewer(&StreamName::from(stream), &watcher).await?;
+    if viewer.broadcast.is_none() {
+        let stream = viewer.viewing.stream.clone();
+        let card = api.log.read(move |rows| stream_cards::card(rows, stream.as_str())).await?;
+        card.filter(|card| card.has_chat).ok_or(Error::NotFound)?;
+    }
+
     let before = api.authenticator.credentials(&parts.headers, None).verify().ok();
     let now_s = api.clock.now().as_secs();
     let fresh = format!("viewer-{:016x}", rand::random::<u64>());
-    let token = tokens::chat_token(before.as_deref(), fresh, &asked.name, &chat.room, now_s);
+    let room = &viewer.shown_chat;
+    let token = tokens::chat_token(before.as_deref(), fresh, &asked.name, room, now_s);
+    let mut token = api.bind_to_viewer(token, &viewer)?;
+    if let Some(egress) = &viewer.broadcast {
+        token = viewing::bind_to_broadcast(token, &egress.id);
+    }
+
+    let key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
     Ok(Json(pb::Pass {
-        token: sign(&api, chat.key.as_deref(), &token)?,
+        token: sign(&api, key, &token)?,
         identity: token.sub,
-        room: chat.room.to_string(),
+        room: room.to_string(),
         expires_at: token.exp.unwrap_or_default(),
     }))
 }
@@ -137,13 +155,15 @@ async fn invite(
 ) -> Result<Json<pb::Done>, Error> {
     let request = RestRequest::read(&api, request, per_viewer).await?;
     request.caller.require_host(&room)?;
+    super::doors::require_host(&api, &request.caller, &room).await?;
     let pb::Invite { identity } = request.body()?;
     if identity.is_empty() {
         return Err(Error::IdentityMissing);
     }
     let now_s = api.clock.now().as_secs();
-    let revoked = api.log.state().rooms.revoked_tokens(&room, &identity.as_str().into());
+    let revoked = api.log.state().revoked_tokens(&room, &identity.as_str().into());
     let invitation = tokens::invitation(&identity, &room, revoked, now_s);
+    let invitation = invitation.with_lineage(&api.authenticator.lineage_from(&request.caller)?);
     let invitation = sign(&api, Some(&request.caller.key), &invitation)?;
     api.admit_invited(&room, &identity).await?;
     let response = json!({ "identity": identity, "invitation": invitation });
@@ -172,9 +192,30 @@ async fn accept(
     let pb::InvitationAccept { invitation } = request.body()?;
     let now_s = api.clock.now().as_secs();
     let invitation = api.authenticator.verify(&invitation)?;
-    let token = tokens::admission(&request.caller, &invitation, &room, now_s)?;
+    let (pass, room) = pass_for_call(&api, &request.caller, room).await?;
+    let token = tokens::admission(&pass, &invitation, &room, now_s)?;
     let expires_at = token.exp.unwrap_or_default();
     Ok(Json(pb::Admission { token: sign(&api, Some(&invitation.key), &token)?, expires_at }))
+}
+
+/// A pass and the room in its path, both with the call's real name. A viewer who is banned from
+/// the stream gets neither.
+async fn pass_for_call(
+    api: &GatewayState,
+    caller: &Caller,
+    named: RoomName,
+) -> Result<(Claims, RoomName), Error> {
+    let mut pass = caller.0.clone();
+    let Some(Viewing { stream, chat, access }) = Viewing::of(&api.config.keys, &pass) else {
+        return Ok((pass, named));
+    };
+    caller.require_room(&named)?;
+
+    if api.log.read(move |rows| stream_bans::is_viewer_banned(rows, &stream, &access)).await? {
+        return Err(ErrorCode::StreamDenied.into());
+    }
+    pass.grant.room = Some(chat.clone());
+    Ok((pass, chat))
 }
 
 async fn audience(
@@ -196,13 +237,15 @@ async fn audience(
     let has_recorder = api.log.state().rooms.room(&room).is_some_and(|room| room.recording);
     let not_live = pb::Audience {
         mixing_disabled: api.config.live.is_mixing_disabled,
+        on_air: egresses.iter().any(Egress::is_on_air),
         recording: has_recorder || egresses.iter().any(records),
         ..pb::Audience::default()
     };
 
     let is_out = |egress: &Egress| {
-        let is_broadcast = !egress.spec.ends_with_room();
-        is_broadcast && matches!(egress.state, EgressState::Live | EgressState::Interrupted)
+        let is_pushed = !egress.spec.ends_with_room() && !egress.spec.targets.is_empty();
+        (egress.is_broadcast() || is_pushed)
+            && matches!(egress.state, EgressState::Live | EgressState::Interrupted)
     };
     let Some(egress) = egresses.into_iter().rev().find(is_out) else {
         return Ok(Json(not_live));

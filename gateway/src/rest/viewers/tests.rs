@@ -157,7 +157,10 @@ async fn everybody_in_a_room_may_know_that_it_is_watched() {
     assert_eq!(ask(ada.clone()).await, (200, json!({})));
     api.go_live().await;
     let since = (NOW_S * 1_000).to_string();
-    assert_eq!(ask(ada).await, (200, json!({"live": true, "since": since, "viewers": 17})));
+    assert_eq!(
+        ask(ada).await,
+        (200, json!({"live": true, "onAir": true, "since": since, "viewers": 17}))
+    );
     assert_eq!(ask(testing::joiner("ada", "other")).await.0, 403);
     let room = Some("hall".to_owned());
     let nothing = testing::token("ada", VideoGrant { room, ..VideoGrant::default() });

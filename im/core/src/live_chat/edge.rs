@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use platform_http::Error;
-use proto::{backoff::Backoff, id::NodeId, im::live_chat::Restriction};
+use proto::{backoff::Backoff, error::ErrorCode, id::NodeId, im::live_chat::Restriction};
 use tokio::time::Instant;
 
 use super::{
-    ANSWER_AFTER_MAX, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER,
+    ANSWER_AFTER_MAX, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER, ViewerPass,
     audience_counts::{CatchUp, PushedCounts, ReadRequest, SyncWaiters, Takeovers, Totals},
     reply::Waiter,
     ring::Ring,
@@ -47,6 +47,18 @@ struct Waiting {
 struct Member {
     mailbox: Arc<ResumeBuffer>,
     speaker: ChatMember,
+}
+
+impl Member {
+    /// Tells the member that it is no longer in the chat. `ended` is that frame for all who know
+    /// the chat by its real name.
+    fn push_ended(&self, ended: &mut Encoded, removed: bool) {
+        let frame = match self.speaker.alias() {
+            Some(alias) => live_ended(alias.as_str(), removed).frame(self.mailbox.codec),
+            None => ended.frame(self.mailbox.codec),
+        };
+        self.mailbox.push(Item::Live(frame, Priority::High));
+    }
 }
 
 /// When the lease is asked for, and the epoch that is known to have ended.
@@ -107,6 +119,10 @@ impl Edge {
         self.audience.get(&session).map(|member| &member.speaker)
     }
 
+    pub(super) fn speakers_mut(&mut self) -> impl Iterator<Item = &mut ChatMember> {
+        self.audience.values_mut().map(|member| &mut member.speaker)
+    }
+
     pub(super) fn mailbox(&self, session: u128) -> Option<Arc<ResumeBuffer>> {
         self.audience.get(&session).map(|member| Arc::clone(&member.mailbox))
     }
@@ -145,11 +161,10 @@ impl Edge {
         room: &str,
         why: impl Fn(&ChatMember) -> Option<LiveChatError>,
     ) -> Vec<u128> {
-        let ended = Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed: true });
-        let mut frame = Encoded::new(ended);
+        let mut ended = live_ended(room, true);
         let mut gone = Vec::new();
-        for (session, Member { mailbox, speaker }) in &self.audience {
-            let Some(why) = why(speaker) else { continue };
+        for (session, member) in &self.audience {
+            let Some(why) = why(&member.speaker) else { continue };
             gone.push(*session);
             let waiting: Vec<u32> = self
                 .waits
@@ -159,12 +174,31 @@ impl Edge {
                 .map(|(_, rid, _)| *rid)
                 .collect();
             if waiting.is_empty() {
-                mailbox.push(Item::Live(frame.frame(mailbox.codec), Priority::High));
+                member.push_ended(&mut ended, true);
             }
             for rid in waiting {
                 let error = Error::from(why);
-                mailbox.answer(rid, Body::Error(output::error(&error)));
+                member.mailbox.answer(rid, Body::Error(output::error(&error)));
             }
+        }
+        gone
+    }
+
+    /// As [`Self::kick`], for the viewers whose passes have ended. A guest's socket is closed too,
+    /// since the pass is all that it has.
+    pub(super) fn end_passes(
+        &self,
+        room: &str,
+        has_ended: impl Fn(&ViewerPass) -> bool,
+    ) -> Vec<u128> {
+        let why = |speaker: &ChatMember| {
+            speaker.pass().is_some_and(&has_ended).then_some(LiveChatError::Closed)
+        };
+        let gone = self.kick(room, why);
+
+        let members = gone.iter().filter_map(|session| self.audience.get(session));
+        for member in members.filter(|member| member.speaker.guest) {
+            member.mailbox.close(Close::Unauthorized(ErrorCode::TokenExpired));
         }
         gone
     }
@@ -185,6 +219,15 @@ impl Edge {
         }
     }
 
+    /// The response to a session's join.
+    fn joined(&self, session: u128, room: &str) -> Body {
+        let state = match self.speaker(session).and_then(ChatMember::pass) {
+            Some(pass) => pass.view_of(self.state(room)),
+            None => self.state(room),
+        };
+        Body::LiveJoined(pb::LiveJoined { state: Some(state) })
+    }
+
     /// Adds a member. Replies at once, or when the holder has sent its state.
     pub(super) fn join(
         &mut self,
@@ -201,7 +244,7 @@ impl Edge {
             self.totals.came = self.totals.came.saturating_add(1);
         }
         if self.synced {
-            mailbox.answer(rid, joined(self.state(room)));
+            mailbox.answer(rid, self.joined(mailbox.id, room));
         } else {
             self.waits.joining.push((mailbox, rid, now + ANSWER_AFTER_MAX));
         }
@@ -384,7 +427,7 @@ impl Edge {
         if broadcast.whole {
             self.synced = true;
             for (mailbox, rid, _) in std::mem::take(&mut self.waits.joining) {
-                mailbox.answer(rid, joined(self.state(room)));
+                mailbox.answer(rid, self.joined(mailbox.id, room));
             }
             let state = self.state(room);
             self.waits.onlookers.reply(&state);
@@ -413,19 +456,32 @@ impl Edge {
             }
             let Some(first) = counts.take().or_else(|| later.clone()) else { continue };
             later = Some(pb::LiveBatch { came: 0, went: 0, ..first.clone() });
-            let mut frame = Encoded::new(Body::Live(pb::LiveBatch { messages, ..first }));
-            for member in self.audience.values() {
-                member.mailbox.push(Item::Live(frame.frame(member.mailbox.codec), class));
-            }
+            self.fan_out(&pb::LiveBatch { messages, ..first }, class);
+        }
+    }
+
+    /// Sends a batch to every member. It is encoded once for all who get the same of it.
+    fn fan_out(&self, batch: &pb::LiveBatch, class: Priority) {
+        let oldest_at = batch.messages.iter().map(|message| message.at).min().unwrap_or(u64::MAX);
+        let mut whole = Encoded::new(Body::Live(batch.clone()));
+        let mut views = BTreeMap::new();
+
+        for Member { mailbox, speaker } in self.audience.values() {
+            let frame = match speaker.pass().filter(|pass| !pass.shows_unchanged(oldest_at)) {
+                Some(pass) => views
+                    .entry((pass.on_air_at, pass.alias.as_ref()))
+                    .or_insert_with(|| Encoded::new(Body::Live(pass.view_of(batch.clone())))),
+                None => &mut whole,
+            };
+            mailbox.push(Item::Live(frame.frame(mailbox.codec), class));
         }
     }
 
     /// Notifies all local members that the live chat ended.
     pub(super) fn close(self, room: &str) {
-        let ended = Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed: false });
-        let mut frame = Encoded::new(ended);
+        let mut ended = live_ended(room, false);
         for member in self.audience.values() {
-            member.mailbox.push(Item::Live(frame.frame(member.mailbox.codec), Priority::High));
+            member.push_ended(&mut ended, false);
         }
         let refused = || Body::Error(output::error(&Error::from(LiveChatError::NotJoined)));
         for (mailbox, rid, _) in self.waits.joining {
@@ -480,6 +536,6 @@ impl Edge {
     }
 }
 
-fn joined(state: pb::LiveBatch) -> Body {
-    Body::LiveJoined(pb::LiveJoined { state: Some(state) })
+fn live_ended(room: &str, removed: bool) -> Encoded {
+    Encoded::new(Body::LiveEnded(pb::LiveEnded { room: room.to_owned(), removed }))
 }

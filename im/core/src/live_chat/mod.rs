@@ -20,7 +20,7 @@ use std::{
 
 use prost::Message as _;
 use proto::{
-    id::{Identity, NodeId},
+    id::{Identity, NodeId, RoomName},
     im::live_chat::LiveChatId,
 };
 use tokio::{sync::oneshot, time::Instant};
@@ -38,6 +38,7 @@ mod ring;
 mod sequencer;
 #[cfg(test)]
 mod tests;
+mod viewer_pass;
 
 pub use audience_counts::ReadRequest;
 pub use deletion::Deletion;
@@ -45,11 +46,13 @@ use edge::Edge;
 pub use lease::LeaseRequest;
 use lease::Leases;
 use node_batches::NodeBatches;
+use platform_auth::Claims;
 use platform_http::Error;
 pub use reactions::Reactions;
 use reactions::{Reaction, ReactionCounter};
 use reply::Waiter;
 use sequencer::Sequencer;
+pub use viewer_pass::ViewerPass;
 
 use super::{
     node_api::PeerMessage,
@@ -135,9 +138,27 @@ pub enum AccessProof {
     #[default]
     Nothing,
     /// A viewer's chat token.
-    ViewerToken,
+    ViewerToken(Box<ViewerPass>),
     /// The token of this identity in the call.
     Token(Identity),
+}
+
+/// The token with which a participant came, which can end while it is a member.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RoomToken(pub Arc<Claims>);
+
+// JSON has no number that differs from itself.
+impl Eq for RoomToken {}
+
+/// What a [`RoomToken`] is good for in a live chat.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TokenRight {
+    /// Nothing any more.
+    Ended,
+    /// Only reading.
+    Read,
+    /// Also writing.
+    Write,
 }
 
 /// A member of a live chat.
@@ -151,10 +172,27 @@ pub struct ChatMember {
     pub guest: bool,
     /// Its credential, if the live chat belongs to a call.
     pub proof: AccessProof,
+    /// The token behind [`AccessProof::Token`].
+    pub room_token: Option<RoomToken>,
     /// May send messages.
     pub may_send: bool,
     /// Join time, in milliseconds since 1970.
     pub at: u64,
+}
+
+impl ChatMember {
+    /// Its pass, if it is a stream's viewer.
+    #[must_use]
+    pub fn pass(&self) -> Option<&ViewerPass> {
+        match &self.proof {
+            AccessProof::ViewerToken(pass) => Some(pass),
+            AccessProof::Nothing | AccessProof::Token(_) => None,
+        }
+    }
+
+    fn alias(&self) -> Option<&LiveChatId> {
+        self.pass()?.alias.as_ref()
+    }
 }
 
 /// All live chats of a node.
@@ -301,6 +339,64 @@ impl LiveChats {
         self.kick(now, room, |speaker| is_it(&speaker.proof));
     }
 
+    /// Removes the viewers whose passes have ended from one live chat, or from all for `None`.
+    pub fn end_passes(
+        &mut self,
+        now: Instant,
+        room: Option<&LiveChatId>,
+        has_ended: impl Fn(&ViewerPass) -> bool,
+    ) {
+        let rooms: Vec<LiveChatId> = match room {
+            Some(room) => vec![room.clone()],
+            None => self.edges.keys().cloned().collect(),
+        };
+        for room in rooms {
+            let Some(edge) = self.edges.get(&room) else { continue };
+            for session in edge.end_passes(room.as_str(), &has_ended) {
+                self.leave(now, session, &room);
+            }
+        }
+    }
+
+    /// The live chat that a session means by a name, which may be its [alias](ViewerPass::alias).
+    #[must_use]
+    pub fn resolve(&self, session: u128, name: LiveChatId) -> LiveChatId {
+        let has_alias = |room: &&LiveChatId| {
+            let member = self.edges.get(*room).and_then(|edge| edge.speaker(session));
+            member.and_then(ChatMember::alias) == Some(&name)
+        };
+        let aliased = self.joined.get(&session).and_then(|rooms| rooms.iter().find(has_alias));
+        aliased.cloned().unwrap_or(name)
+    }
+
+    /// Gives the participants in the live chats of a meeting what their tokens are good for now.
+    /// `right_of` answers `None` for a token that has not changed.
+    pub fn follow_rights(
+        &mut self,
+        now: Instant,
+        meeting: &RoomName,
+        right_of: impl Fn(&Claims) -> Option<TokenRight>,
+    ) {
+        let Ok(first) = LiveChatId::try_from(meeting.as_str()) else { return };
+        // The names of its breakout rooms begin with its own.
+        let rooms = self.edges.range(first..).map(|(room, _)| room);
+        let rooms = rooms.take_while(|room| room.as_str().starts_with(meeting.as_str()));
+        let is_of_meeting =
+            |room: &&LiveChatId| RoomName::from(room.as_str()).main_room() == meeting.as_str();
+        for room in rooms.filter(is_of_meeting).cloned().collect::<Vec<_>>() {
+            let right = |member: &ChatMember| right_of(&member.room_token.as_ref()?.0);
+            let mut has_ended = false;
+            for member in self.edges.get_mut(&room).into_iter().flat_map(Edge::speakers_mut) {
+                let Some(right) = right(member) else { continue };
+                member.may_send = right == TokenRight::Write;
+                has_ended |= right == TokenRight::Ended;
+            }
+            if has_ended {
+                self.kick(now, &room, |member| right(member) == Some(TokenRight::Ended));
+            }
+        }
+    }
+
     fn kick(&mut self, now: Instant, room: &LiveChatId, is_meant: impl Fn(&ChatMember) -> bool) {
         let Some(edge) = self.edges.get(room) else { return };
         let why = |speaker: &ChatMember| is_meant(speaker).then_some(LiveChatError::Closed);
@@ -359,6 +455,7 @@ impl LiveChats {
         }
         (message.sender, message.name) = (speaker.id.clone(), speaker.name.clone());
         (message.guest, message.system) = (speaker.guest, false);
+        message.viewer = speaker.pass().is_some();
         if let Some(restraint) = edge.restriction(speaker, message.at) {
             return Err(LiveChatError::Muted(restraint.until.0));
         }

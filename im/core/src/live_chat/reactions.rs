@@ -76,7 +76,11 @@ mod tests {
     use super::*;
 
     fn viewer(id: &str) -> ChatMember {
-        ChatMember { id: id.into(), proof: AccessProof::ViewerToken, ..ChatMember::default() }
+        ChatMember {
+            id: id.into(),
+            proof: AccessProof::ViewerToken(Box::default()),
+            ..ChatMember::default()
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use im_core::{
-    live_chat::{AccessProof, ChatMember},
+    live_chat::{AccessProof, ChatMember, RoomToken},
     resume_buffer::{Owner, ResumeBuffer},
     wire::Codec,
 };
@@ -15,7 +15,6 @@ use proto::{
     im::{LiveChatId, id::DeviceId},
     room::command::TokenDates,
 };
-use rooms_signal::node_api::Call;
 
 use crate::chat::Chat;
 
@@ -46,6 +45,8 @@ impl Guest {
         }
         let room = claims.grant.room.as_ref().map(|room| LiveChatId::try_from(room.as_str()));
         let dates = claims.dates();
+        let pass = (!claims.grant.room_join).then(|| chat.proof_of_pass(&claims));
+        let room_token = claims.grant.room_join.then(|| RoomToken(Arc::new(claims.clone())));
         Some(match (room, claims.identity) {
             (None, _) => Err(Error::RoomMissing),
             (Some(Err(_)), _) => Err(Error::Malformed("room is not a name")),
@@ -55,13 +56,10 @@ impl Guest {
                 speaker: ChatMember {
                     id: identity.to_string(),
                     // A stream viewer remains a viewer when removed from the call.
-                    proof: if claims.grant.room_join {
-                        AccessProof::Token(identity)
-                    } else {
-                        AccessProof::ViewerToken
-                    },
+                    proof: pass.unwrap_or(AccessProof::Token(identity)),
                     name: claims.grant.name.chars().take(NAME_CHARS_MAX).collect(),
                     guest: true,
+                    room_token,
                     may_send: claims.grant.permission.can_publish_data,
                     at: 0,
                 },
@@ -72,19 +70,17 @@ impl Guest {
 
     /// The guest as a member of a live chat from now on. A token that is revoked for a call is
     /// revoked for its chat too.
-    pub(super) async fn speaker_in(
-        &self,
-        chat: &Chat,
-        room: &LiveChatId,
-    ) -> Result<ChatMember, Error> {
+    pub(super) fn speaker_in(&self, chat: &Chat, room: &LiveChatId) -> Result<ChatMember, Error> {
         if self.room != *room {
             return Err(Error::WrongRoom);
         }
-        if let AccessProof::Token(identity) = &self.speaker.proof {
-            let (room, identity) = (room.as_str().into(), identity.clone());
-            chat.rooms.call(Call::CheckToken { room, identity, token: self.dates }).await?;
+
+        let mut member = ChatMember { at: chat.shared.clock.now().0, ..self.speaker.clone() };
+        if let Some(RoomToken(claims)) = &member.room_token {
+            member.may_send =
+                chat.shared.authenticator.current_permission(claims)?.can_publish_data;
         }
-        Ok(ChatMember { at: chat.shared.clock.now().0, ..self.speaker.clone() })
+        Ok(member)
     }
 
     /// Creates the guest's buffer. Guests cannot resume: live chat frames are not retained.

@@ -9,6 +9,7 @@ mod network;
 use std::{fmt::Write as _, net::IpAddr};
 
 use md5::{Digest as _, Md5};
+use proto::egress::model::is_off_air;
 
 pub use self::network::{Network, NetworkError};
 
@@ -94,6 +95,12 @@ impl AccessRequest<'_> {
         query.unwrap_or_default().split('&').filter(is_own)
     }
 
+    /// The Unix time in seconds that its signature names, whether or not that is genuine.
+    #[must_use]
+    pub fn signed_until_s(&self) -> Option<u64> {
+        u64::from_str_radix(value(self.query, "txTime")?, 16).ok()
+    }
+
     /// The [`Self::parameters`] as a query, which may be shown to a back end.
     #[must_use]
     pub fn unsigned_query(&self) -> String {
@@ -176,6 +183,13 @@ impl AccessRules {
         self.referers.is_empty() && self.addresses.is_empty() && self.addresses_denied.is_empty()
     }
 
+    /// Whether a stream needs no signature. The recording of a call always needs one: the hosts of
+    /// its room know its name.
+    #[must_use]
+    pub fn is_open_for(&self, stream: &str) -> bool {
+        self.open && !is_off_air(stream)
+    }
+
     fn check_address(&self, address: Option<IpAddr>) -> Result<(), AccessDenied> {
         let among = |list: &[Network]| {
             address.is_some_and(|address| list.iter().any(|network| network.contains(address)))
@@ -200,11 +214,11 @@ impl AccessRules {
         // One of the field's guides writes `txSerect`, and URLs are made by it.
         let secret = value(query, "txSecret").or_else(|| value(query, "txSerect"));
         let (Some(secret), Some(time)) = (secret, value(query, "txTime")) else {
-            return if self.open { Ok(()) } else { Err(AccessDenied::Unsigned) };
+            return if self.is_open_for(stream) { Ok(()) } else { Err(AccessDenied::Unsigned) };
         };
         let signed = |key: &String| equal(&digest(key, stream, time), secret);
         if !self.keys.iter().any(signed) {
-            return if self.open && self.keys.is_empty() {
+            return if self.is_open_for(stream) && self.keys.is_empty() {
                 Ok(())
             } else {
                 Err(AccessDenied::Forged)

@@ -135,7 +135,7 @@ impl StreamRegistry {
     #[must_use]
     pub fn sign(&self, stream: &StreamName, until_s: u64) -> String {
         let rules = &self.access().play;
-        match rules.keys.first().filter(|_| !rules.open) {
+        match rules.keys.first().filter(|_| !rules.is_open_for(stream.as_str())) {
             Some(key) => url_signing::sign(key, stream.as_str(), until_s),
             None => String::new(),
         }

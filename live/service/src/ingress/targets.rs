@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use platform_log::{Subscription, Update};
 use proto::{
     id::{IngressId, StreamName},
-    ingress::{Event, EventKind, Ingress, IngressParticipant, StreamKey},
+    ingress::{Event, EventKind, Ingress, IngressParticipant, Input, StreamKey},
 };
 use state_machine::{State, ingress::Ingresses};
 use tokio::sync::watch;
@@ -53,6 +53,8 @@ pub(super) fn all(state: &State) -> IngressTargets {
 }
 
 fn target_of(ingress: &Ingress) -> Option<IngressTarget> {
-    let stream = ingress.stream().filter(|_| ingress.guest.enabled)?;
+    let has_lost_access =
+        matches!(ingress.input, Input::ViewedStream { .. }) && ingress.is_finished();
+    let stream = ingress.stream().filter(|_| ingress.guest.enabled && !has_lost_access)?;
     Some(IngressTarget { stream, key: ingress.key().cloned(), guest: ingress.guest.clone() })
 }

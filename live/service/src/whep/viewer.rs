@@ -192,7 +192,8 @@ const fn why(fault: IngressFault) -> &'static str {
         IngressFault::Audio
         | IngressFault::Room
         | IngressFault::Source
-        | IngressFault::SourceFormat => {
+        | IngressFault::SourceFormat
+        | IngressFault::AccessEnded => {
             "the stream has only AAC audio, and there is no stoa-mixer to transcode it"
         }
     }

@@ -4,11 +4,9 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use live_core::url_signing;
 use serde_json::{Value, json};
 
+use super::{PLAY_KEY, SIGNED_UNTIL_S};
 use crate::harness::{ChatSocket, Client, Node, Request, SECOND, World, pass, simulate, text};
 
-const PLAY_KEY: &str = "a key for viewers, long enough to be one";
-/// In the year 2096: signatures of streams expire by the machine's clock.
-const SIGNED_UNTIL_S: u64 = 4_000_000_000;
 const ROOM: &str = "stoa.stream.show";
 const DELETIONS: &str = "/v1/rooms/stoa.stream.show/live/deletions";
 const RESTRAINTS: &str = "/v1/rooms/stoa.stream.show/live/restraints";

@@ -9,7 +9,7 @@ use axum::{
 };
 use im_core::wire::pb;
 use im_server::rest::message::parse;
-use platform_auth::REMINDS_CLAIM;
+use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
 use platform_http::{Error, client_address, has_claim, rate_limit::network_of, rest::object};
 use proto::{error::ErrorCode, id::StreamName};
 use state_machine::{
@@ -82,7 +82,9 @@ impl FromRequest<DispatchWorker> for ViewerRequest {
         let caller = api.authenticator.authenticate(&parts)?;
         let room = caller.grant.room.as_ref().filter(|_| has_claim(&caller, REMINDS_CLAIM));
         let stream = room.and_then(|room| stream_cards::stream_of(room.as_str()));
-        let stream = stream.ok_or(Error::GrantMissing(REMINDS_CLAIM))?;
+        let asked_for = stream.ok_or(Error::GrantMissing(REMINDS_CLAIM))?;
+        // The back end may have given this viewer another stream.
+        let stream = Viewing::of(&api.keys, &caller).map_or(asked_for, |viewing| viewing.stream);
 
         let network = network_of(client_address::address(&parts.extensions));
         let bucket = format!("reminder {network}");

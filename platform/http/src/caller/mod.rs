@@ -5,6 +5,7 @@
 //! rate first, or also accept chat tokens or stream keys, start from `Credentials`.
 
 mod grants;
+mod standing;
 
 use std::{ops::Deref, sync::Arc};
 
@@ -15,7 +16,7 @@ use axum::{
 use percent_encoding::percent_decode_str;
 use platform_auth::{AuthError, Claims, Keys};
 use platform_log::LogClient;
-use proto::time::LogTime;
+use proto::{egress::Egress, time::LogTime};
 
 pub use self::grants::has_claim;
 use crate::{Clock, Error};
@@ -27,6 +28,7 @@ pub struct Authenticator {
     log: LogClient,
     clock: Clock,
     is_for_clients: bool,
+    is_at_door: bool,
 }
 
 impl Authenticator {
@@ -36,13 +38,13 @@ impl Authenticator {
     pub fn new(keys: Keys, log: LogClient) -> Self {
         let time = log.clone();
         let clock = Clock::new(move || time.now());
-        Self { keys: Arc::new(keys), log, clock, is_for_clients: false }
+        Self { keys: Arc::new(keys), log, clock, is_for_clients: false, is_at_door: false }
     }
 
     /// Accepts the scheme in any letter case, and without a bearer header the query parameter
     /// `access_token` (RFC 6750 2.3): browsers cannot set headers on a WebSocket.
     pub(crate) fn for_clients(keys: Keys, log: LogClient, clock: Clock) -> Self {
-        Self { keys: Arc::new(keys), log, clock, is_for_clients: true }
+        Self { keys: Arc::new(keys), log, clock, is_for_clients: true, is_at_door: false }
     }
 
     /// Finds the token of a request.
@@ -85,25 +87,25 @@ impl Authenticator {
     }
 
     fn verify_at(&self, token: &str, at: LogTime) -> Result<Caller, Error> {
-        let claims = self.keys.verify(token, at.as_secs())?;
-        self.check_not_revoked(&claims)?;
+        let mut claims = self.keys.verify(token, at.as_secs())?;
+        claims.grant.permission = self.current_permission(&claims)?;
         Ok(Caller(claims))
     }
 
-    /// Refuses the token of a participant who was removed from its room.
+    /// Refuses a room's token that has ended, or whose source has. Whatever stays open with such a
+    /// token asks again when the rights in its meeting change.
     ///
     /// # Errors
     /// The token is revoked.
     pub fn check_not_revoked(&self, claims: &Claims) -> Result<(), Error> {
-        let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
-            return Ok(());
-        };
-        let is_revoked = self.log.state().rooms.is_revoked(room, identity, &claims.dates());
-        // A viewer remains a viewer when it is removed from the call.
-        if is_revoked && !grants::is_viewer_pass(claims) {
-            return Err(AuthError::Revoked.into());
+        // A viewer's pass ends with its broadcast.
+        if let Some(broadcast) = platform_auth::viewing::broadcast_of(claims)
+            && !self.log.state().egresses.egress(&broadcast).is_some_and(Egress::is_on_air)
+        {
+            return Err(AuthError::OffAir.into());
         }
-        Ok(())
+
+        self.check_standing(&self.log.state(), claims)
     }
 }
 

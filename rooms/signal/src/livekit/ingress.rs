@@ -33,7 +33,9 @@ pub fn info(ingress: &Ingress) -> pb::IngressInfo {
     let input = match ingress.input {
         Input::Encoder { .. } => pb::IngressInput::RtmpInput,
         Input::Whip { .. } => pb::IngressInput::WhipInput,
-        Input::Stream { .. } | Input::Url { .. } => pb::IngressInput::UrlInput,
+        Input::Stream { .. } | Input::ViewedStream { .. } | Input::Url { .. } => {
+            pb::IngressInput::UrlInput
+        }
     };
     let url = if let Input::Url { source } = &ingress.input { Some(source.masked()) } else { None };
     pb::IngressInfo {

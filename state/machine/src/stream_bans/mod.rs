@@ -11,6 +11,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
+    ingress::ViewerAccess,
     level::Level,
     store::View,
     time::LogTime,
@@ -18,7 +19,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Domain, Table, Tick, Transaction, key,
+    Domain, Table, Tick, Transaction, ingress, key,
     stream_sessions::{self, EndReason},
 };
 
@@ -156,6 +157,17 @@ impl Target {
         Self { stream, viewer: None }
     }
 
+    /// Whether it is this viewer of this stream.
+    #[must_use]
+    pub fn names(&self, stream: &StreamName, access: &ViewerAccess) -> bool {
+        let is_viewer = match &self.viewer {
+            None => false,
+            Some(Viewer::Address(address)) => *address == access.address,
+            Some(Viewer::Label(label)) => Some(label) == access.label.as_ref(),
+        };
+        is_viewer && self.stream == *stream
+    }
+
     /// Its key among the bans, which [`page`] sorts by.
     #[must_use]
     pub fn key(&self) -> Vec<u8> {
@@ -204,6 +216,15 @@ pub fn find(rows: &dyn View, target: &Target) -> Option<Ban> {
     BANS.get(rows, &target.key())
 }
 
+/// Whether a viewer is banned from a stream, by its address or by its label.
+#[must_use]
+pub fn is_viewer_banned(rows: &dyn View, stream: &StreamName, access: &ViewerAccess) -> bool {
+    let names =
+        [Some(Viewer::Address(access.address.clone())), access.label.clone().map(Viewer::Label)];
+    let target = |viewer| Target { stream: stream.clone(), viewer: Some(viewer) };
+    names.into_iter().flatten().any(|viewer| find(rows, &target(viewer)).is_some())
+}
+
 /// At most `limit` bans of one stream or of all, from the [`Target::key`] `from` on.
 #[must_use]
 pub fn page(rows: &dyn View, stream: Option<&StreamName>, from: &[u8], limit: usize) -> Vec<Ban> {
@@ -239,6 +260,7 @@ fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
     EXPIRIES.put(tx, &expiry_key(&ban), &(ban.until, ban.target.clone()));
     tx.emit::<StreamBans>(vec![Event::Banned(ban.target.clone())]);
     end_session(tx, &ban.target, EndReason::Banned);
+    ingress::follow_ban(tx, &ban.target);
     Ok(ban)
 }
 

@@ -492,13 +492,18 @@ export type GroupKind = "GROUP_KIND_PRIVATE" | "GROUP_KIND_PUBLIC" | "GROUP_KIND
 export type JoinRule = "JOIN_RULE_FREE" | "JOIN_RULE_APPROVAL" | "JOIN_RULE_CLOSED";
 export type InviteRule = "INVITE_RULE_MEMBERS" | "INVITE_RULE_ADMINS" | "INVITE_RULE_NOBODY";
 export type Role = "ROLE_MEMBER" | "ROLE_ADMIN" | "ROLE_OWNER";
+/**
+ * A rule that a request leaves out is unchanged, or for a new group that of its kind. A response
+ * leaves out the rules that are zero.
+ */
 export interface GroupRules {
   join?: JoinRule;
   invite?: InviteRule;
+  /** 0: as many as the kind allows. */
   membersMax?: number;
   /** New members see earlier messages. */
   openHistory?: boolean;
-  /** Message retention; absent: the cluster-wide setting. */
+  /** Message retention. A group without one follows the cluster-wide setting. */
   retentionMs?: Long;
 }
 export interface Group {
@@ -605,6 +610,7 @@ export interface GroupChanged {
 }
 /** Who may see a custom field. */
 export type Visibility = "VISIBILITY_PUBLIC" | "VISIBILITY_FRIENDS" | "VISIBILITY_PRIVATE";
+/** A part that a request leaves out is unchanged. A new field is public by default. */
 export interface CustomField {
   value?: string;
   visibility?: Visibility;
@@ -634,7 +640,10 @@ export interface Profiles {
 export type AccountState = "ACCOUNT_STATE_ACTIVE" | "ACCOUNT_STATE_DISABLED" | "ACCOUNT_STATE_DELETED";
 export type FriendRule = "FRIEND_RULE_APPROVAL" | "FRIEND_RULE_ANYONE" | "FRIEND_RULE_NOBODY";
 export type Allowed = "ALLOWED_ANYONE" | "ALLOWED_FRIENDS" | "ALLOWED_NOBODY";
-/** Who may reach an account, and how. */
+/**
+ * Who may reach an account, and how. A rule that a request leaves out is unchanged. A response
+ * leaves out the rules that are zero.
+ */
 export interface ContactRules {
   friends?: FriendRule;
   messages?: Allowed;
@@ -678,6 +687,8 @@ export interface LiveMessage {
   name?: string;
   /** It is from the back end. */
   system?: boolean;
+  /** The sender is a viewer with a pass, who is not in the call. A guest chose `name` freely. */
+  viewer?: boolean;
 }
 /** Live chat activity since the previous batch. */
 export interface LiveBatch {

@@ -94,6 +94,7 @@ export interface Typing {
 /** Sets the user's presence on all devices, until the last one disconnects. */
 export interface PresenceSet {
   status?: Status;
+  /** Absent: unchanged; but in a binary frame, empty. */
   text?: string;
 }
 export interface PresenceSubscribe {
@@ -280,7 +281,7 @@ export interface GroupCreate {
   avatar?: string;
   about?: string;
   custom?: Record<string, string>;
-  /** Absent: those of its kind. */
+  /** Absent rules are those of its kind. */
   rules?: GroupRules;
   members?: string[];
   /**
@@ -288,6 +289,11 @@ export interface GroupCreate {
    * attempt.
    */
   key?: string;
+  /**
+   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
+   * rule that is zero.
+   */
+  hasPresence?: boolean;
 }
 export interface GroupGet {
   group?: string;
@@ -302,9 +308,17 @@ export interface GroupUpdate {
   /** Fields to set; empty values remove. */
   custom?: Record<string, string>;
 }
+/** Absent rules are unchanged. */
 export interface GroupRulesSet {
   group?: string;
   rules?: GroupRules;
+  /** Removes the group's own retention, so that the cluster-wide setting applies. */
+  clearRetention?: boolean;
+  /**
+   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
+   * rule that is zero.
+   */
+  hasPresence?: boolean;
 }
 export interface GroupDismiss {
   group?: string;
@@ -425,8 +439,14 @@ export interface DeviceRemove {
   session?: string;
 }
 export type AccountGet = Record<string, never>;
+/** Absent rules are unchanged. */
 export interface ContactRulesSet {
   rules?: ContactRules;
+  /**
+   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
+   * rule that is zero.
+   */
+  hasPresence?: boolean;
 }
 export interface LiveJoin {
   room?: string;

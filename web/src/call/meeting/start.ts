@@ -10,6 +10,7 @@ import type { Ticket } from "../../core/ticket";
 import { rightsOf } from "../../live/broadcast";
 import { LiveControls } from "../../live/controls";
 import css from "../../style/live.css" with { type: "text" };
+import { t } from "../../words/meeting";
 import { REACTION_TOPIC } from "../actions";
 import { type CallContext, FEATURES } from "../features";
 import { displayName } from "../snapshot";
@@ -37,14 +38,22 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   const call = contextOf(room, () => ticket().token, view, redraw);
 
   const announce = () => void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
-  const live = new LiveControls({ ...call, name: () => room.name, isCaptured: () => room.isRecording, announce });
+  const deleteMessage = async ({ identity, guest, sentAt }: Message) => {
+    await call.api().ask("POST", `/v1/rooms/${encodeURIComponent(room.name)}/live/deletions`, { who: identity, guest, at: sentAt });
+  };
+  const redrawWithChat = () => {
+    view.withChat((panel) => panel.setAudience({ isOnAir: live.isOnAir, deleteMessage: call.isHost() ? deleteMessage : undefined }));
+    redraw();
+  };
+  const live: LiveControls = new LiveControls({ ...call, redraw: redrawWithChat, name: () => room.name, isCaptured: () => room.isRecording, announce });
   room.on(RoomEvent.RecordingStatusChanged, () => live.changed());
   room.on(RoomEvent.Reconnected, () => live.changed());
 
   const joinChat = () =>
     new LiveChat({ ...ticket(), room: room.name, identity: room.localParticipant.identity }, view.twins, {
       earlier: (messages) => view.addEarlier(messages),
-      message: (message) => view.addMessage(message),
+      message: (message) => view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
+      deleted: (isDeleted) => view.withChat((panel) => panel.remove(isDeleted)),
       signal: (signal) => live.hear(signal),
     });
   let chat = joinChat();

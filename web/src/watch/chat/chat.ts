@@ -4,6 +4,7 @@ import type { LiveBatch } from "@stoa/im";
 import { type Counts, count, NO_COUNTS, readSignal, type Standing, stand } from "../../chat/live_events";
 import { Api } from "../../core/api";
 import { recall, remember } from "../../core/remember";
+import { tokenRoom } from "../../core/token";
 import { t } from "../../words/watch-chat";
 import type { Place } from "../place";
 import type { Invitation } from "../view";
@@ -32,6 +33,8 @@ export class Chat {
   name: string = recall("name") ?? "";
   private readonly seat: Seat;
   private readonly host: Api | undefined;
+  /** The chat's real name, which a pass may hide. */
+  private readonly hostRoom: string | undefined;
   /** Waits for a name, and for the seat that has it. */
   private asksWhenJoined = false;
 
@@ -41,6 +44,7 @@ export class Chat {
     private readonly events: ChatEvents,
   ) {
     this.host = hostToken === undefined ? undefined : new Api(hostToken);
+    this.hostRoom = tokenRoom(hostToken ?? "");
     this.seat = new Seat(place, { batch: (batch) => this.take(batch), presence: (presence) => this.become(presence) });
     this.seat.enter(this.name);
   }
@@ -54,6 +58,11 @@ export class Chat {
     this.name = name;
     remember("name", name);
     this.seat.enter(name);
+  }
+
+  /** Asks for a pass again: the last one may have ended with a broadcast, and another has begun. */
+  enterIfRefused(): void {
+    if (this.presence === "refused") this.seat.enter(this.name);
   }
 
   say(text: string): Promise<void> {
@@ -100,7 +109,7 @@ export class Chat {
   }
 
   private async moderate(method: string, what: string, body: object): Promise<void> {
-    await this.host?.ask(method, `/v1/rooms/${encodeURIComponent(this.seat.room)}/live/${what}`, body);
+    await this.host?.ask(method, `/v1/rooms/${encodeURIComponent(this.hostRoom ?? this.seat.room)}/live/${what}`, body);
   }
 
   private become(presence: Presence): void {

@@ -1,12 +1,11 @@
 // The lines of a viewer's chat, and moderators' deletions. Pure.
 
 import type { LiveMessage } from "@stoa/im";
-import { readData, readText } from "../../chat/live_events";
+import { readDeletion, readText } from "../../chat/live_events";
 import { type Message, placeFor } from "../../chat/message";
 
 /** As many as the server replays to those who come later. */
 export const LINES_MAX = 200;
-const DELETED = "stoa.deleted";
 
 /** A message, with what a moderator needs to name it. */
 export interface Line extends Message {
@@ -21,11 +20,8 @@ export function withBatch(before: readonly Line[], batch: readonly LiveMessage[]
   let lines = [...before];
 
   for (const one of [...batch].sort((a, b) => Number(a.offset ?? 0) - Number(b.offset ?? 0))) {
-    const { kind, data } = one.content?.custom ?? {};
-    if (one.system === true && kind === DELETED) {
-      const { who, guest, at } = readData(data);
-      lines = lines.filter((line) => line.system || line.identity !== who || line.guest !== guest || (at !== 0 && at !== line.sentAt));
-    }
+    const isDeleted = readDeletion(one);
+    if (isDeleted !== undefined) lines = lines.filter((line) => line.system || !isDeleted(line));
 
     const message = readText(one, own);
     if (message === undefined) continue;

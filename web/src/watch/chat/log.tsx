@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { splitLinks } from "../../chat/message";
+import { splitLinks } from "../../chat/links";
 import { problemOf } from "../../core/api";
 import { Icon } from "../../core/preact";
 import { locale } from "../../core/words";

@@ -12,4 +12,8 @@ export const words: Translation<typeof en> = {
   emptyUnkept: "Noch keine Nachrichten. Sie gehen an alle, die gerade hier sind, und werden nicht gespeichert.",
   emptyKept: "Noch keine Nachrichten. Sie gehen an alle hier; wer später kommt, sieht die neuesten.",
   notSent: "Die Nachricht wurde nicht gesendet. Versuchen Sie es noch einmal.",
+  onAir: "Auf Sendung: Die Zuschauer des Streams lesen mit, was Sie hier schreiben.",
+  viewer: "Zuschauer",
+  deleteOf: "Nachricht von {name} löschen",
+  notDeleted: "Die Nachricht wurde nicht gelöscht. Versuchen Sie es noch einmal.",
 };

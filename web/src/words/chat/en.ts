@@ -9,4 +9,8 @@ export const en = {
   emptyUnkept: "No messages yet. They go to everybody who is here now, and are kept nowhere.",
   emptyKept: "No messages yet. They go to everybody here; who comes later sees the newest of them.",
   notSent: "The message was not sent. Try again.",
+  onAir: "On air: the stream's viewers read what you write here.",
+  viewer: "Viewer",
+  deleteOf: "Delete the message of {name}",
+  notDeleted: "The message was not deleted. Try again.",
 } as const;

@@ -12,4 +12,8 @@ export const words: Translation<typeof en> = {
   emptyUnkept: "Aún no hay mensajes. Llegan a quienes están aquí ahora y no se guardan.",
   emptyKept: "Aún no hay mensajes. Llegan a todos; quien entre después verá los más recientes.",
   notSent: "No se envió el mensaje. Inténtalo de nuevo.",
+  onAir: "En directo: los espectadores leen lo que escribas aquí.",
+  viewer: "Espectador",
+  deleteOf: "Eliminar el mensaje de {name}",
+  notDeleted: "No se eliminó el mensaje. Inténtalo de nuevo.",
 };

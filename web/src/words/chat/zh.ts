@@ -12,4 +12,8 @@ export const words: Translation<typeof en> = {
   emptyUnkept: "还没有消息。消息会发给当前在场的所有人，不会保存。",
   emptyKept: "还没有消息。消息会发给所有人，后加入的人能看到最新的几条。",
   notSent: "消息未发送，请重试。",
+  onAir: "直播中：观众能看到你在这里写的内容。",
+  viewer: "观众",
+  deleteOf: "删除 {name} 的消息",
+  notDeleted: "消息未删除，请重试。",
 };

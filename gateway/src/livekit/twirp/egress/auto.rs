@@ -52,7 +52,7 @@ impl GatewayState {
         }
         let mut auto = AutoEgress {
             room: room.clone(),
-            stream: stream_name(),
+            stream: stream_name(false),
             account: api_key.to_owned(),
             quota: self.config.live.quota,
             composite: None,

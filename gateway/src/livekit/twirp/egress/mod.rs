@@ -57,12 +57,13 @@ impl Rpc<'_> {
     async fn start(&self, request: EgressRequest<'_>) -> Outcome {
         let room = room_name(request.room)?;
         self.caller.require_egress(&room)?;
-        // Each has a stream of its own: callers run several for one room.
-        let stream = StreamNaming::Exactly(stream_name());
         let id = egress_id(rand::random());
         let is_back_end = self.caller.grant.room.is_none();
         let reader = SpecReader { state: &self.api.shared, api_key: &self.caller.key, is_back_end };
         let spec = reader.read(&request).await?;
+        let only_records = spec.recording.is_some() && spec.targets.is_empty();
+        // Each has a stream of its own: callers run several for one room.
+        let stream = StreamNaming::Exactly(stream_name(!only_records && !spec.ends_with_room()));
         let egress = self.api.shared.start_egress(&self.caller, id, room, stream, spec).await?;
         self.form.write(&egress::info(&egress))
     }

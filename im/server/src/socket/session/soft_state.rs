@@ -7,10 +7,10 @@ use im_core::{
         SUBSCRIPTIONS_MAX,
         presence::{PresenceError, PresenceSetting},
     },
-    live_chat::{AccessProof, ChatMember, LiveChatError},
+    live_chat::{AccessProof, ChatMember, LiveChatError, TokenRight},
     requests,
     resume_buffer::ResumeBuffer,
-    wire::pb,
+    wire::{Codec, pb},
 };
 use platform_http::Error;
 use proto::im::{id::UserId, live_chat::LiveChatId};
@@ -37,12 +37,12 @@ impl ChatConnection {
         let (now, session) = (Instant::now(), self.mailbox.id);
         match body {
             Body::LiveLeave(leave) => {
-                let room = live_room(&leave.room)?;
+                let room = self.joined_room(&leave.room)?;
                 self.chat.live(|live| live.leave(now, session, &room));
                 return Ok(Some(ServerBody::Done(pb::Done {})));
             }
             Body::LiveSend(send) => {
-                let room = live_room(&send.room)?;
+                let room = self.joined_room(&send.room)?;
                 let message = pb::LiveMessage {
                     at: self.chat.shared.clock.now().0,
                     priority: send.priority,
@@ -60,21 +60,31 @@ impl ChatConnection {
                 }
             }
             Body::LiveLike(like) => {
-                let room = live_room(&like.room)?;
-                self.chat.live(|live| live.like(now, session, &room, like.count));
+                let name = live_room(&like.room)?;
+                self.chat.live(|live| {
+                    let room = live.resolve(session, name);
+                    live.like(now, session, &room, like.count);
+                });
             }
             _ => return Err(Error::Unsupported("this request")),
         }
         Ok(None)
     }
+
+    /// The live chat that this session has joined under a name.
+    fn joined_room(&self, name: &str) -> Result<LiveChatId, Error> {
+        let name = live_room(name)?;
+        Ok(self.chat.live(|live| live.resolve(self.mailbox.id, name)))
+    }
 }
 
-/// Serves a presence request of the account `name`.
+/// Serves a presence request of a session's account.
 pub(super) async fn serve_presence(
     chat: &Chat,
-    name: &UserId,
+    session: &ResumeBuffer,
     body: Body,
 ) -> Result<ServerBody, Error> {
+    let name = &session.owner.user;
     let refused = |error| match error {
         PresenceError::TextTooLong => Error::TooMany { what: "the bytes of the text", limit: 64 },
         PresenceError::Offline => {
@@ -86,7 +96,14 @@ pub(super) async fn serve_presence(
     };
     match body {
         Body::PresenceSet(set) => {
-            let setting = PresenceSetting { status: set.status(), text: set.text };
+            let status = set.status();
+            let text = match (set.text, session.codec) {
+                (Some(text), _) => text,
+                // That is how clients of 0.3.0 and older send an empty text.
+                (None, Codec::Protobuf) => String::new(),
+                (None, Codec::Json) => chat.hub(|hub| hub.presence_text(name)),
+            };
+            let setting = PresenceSetting { status, text };
             let now = Instant::now();
             chat.hub(|hub| hub.set_presence(now, name, setting)).map_err(refused)?;
         }
@@ -117,15 +134,24 @@ pub(super) async fn join_live(
     join: pb::LiveJoin,
 ) -> Result<(), Error> {
     let room = live_room(&join.room)?;
-    let member = match guest {
-        Some(guest) => guest.speaker_in(chat, &room).await?,
-        None => member_of_account(chat, &session.owner.user, &room, &join.token).await?,
+    let mut member = match guest {
+        Some(guest) => guest.speaker_in(chat, &room)?,
+        None => member_of_account(chat, &session.owner.user, &room, &join.token)?,
     };
+    let room = chat.admit_viewer(&mut member, room).await?;
     check_chat_of_stream(chat, &room, &member).await?;
 
     Ok(chat.live(|live| {
         // Checked under the live chat lock, so that a room that opens next sees this member.
         if member.proof == AccessProof::Nothing && chat.is_for_its_call(&room) {
+            return Err(LiveChatError::Closed);
+        }
+        // So does a broadcast that ends next.
+        if member.pass().is_some_and(|pass| chat.is_off_air(pass)) {
+            return Err(LiveChatError::Closed);
+        }
+        let right = member.room_token.as_ref().map(|token| chat.right_in_live_chat(&token.0));
+        if right == Some(TokenRight::Ended) {
             return Err(LiveChatError::Closed);
         }
         live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
@@ -148,7 +174,7 @@ async fn check_chat_of_stream(
 }
 
 /// An account as a live chat member. A room token, if given, sets its permissions.
-async fn member_of_account(
+fn member_of_account(
     chat: &Chat,
     user: &UserId,
     room: &LiveChatId,
@@ -160,8 +186,8 @@ async fn member_of_account(
         return Ok(own);
     }
     let guest = Guest::read(chat, token).ok_or(Error::GrantMissing("roomJoin"))??;
-    let ChatMember { proof, may_send, .. } = guest.speaker_in(chat, room).await?;
-    Ok(ChatMember { proof, may_send, ..own })
+    let ChatMember { proof, room_token, may_send, .. } = guest.speaker_in(chat, room)?;
+    Ok(ChatMember { proof, room_token, may_send, ..own })
 }
 
 fn users(names: &[String]) -> Result<BTreeSet<UserId>, Error> {

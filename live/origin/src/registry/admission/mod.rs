@@ -21,6 +21,7 @@ use tokio::{
 use super::{
     StreamError, StreamRegistry, Viewer, bans::Bans, hls_answers::HlsAnswers, seats::Seats,
 };
+use crate::clock::unix_s;
 
 /// Most questions in flight for one client address, so that it cannot occupy the back end for all.
 const QUESTIONS_PER_ADDRESS_MAX: usize = 16;
@@ -189,19 +190,37 @@ impl StreamRegistry {
         &self,
         request: &AccessRequest<'a>,
     ) -> Result<Cow<'a, str>, StreamError> {
+        let renamed = self.grant_of_request(request).await?.stream;
+        Ok(renamed.map_or(Cow::Borrowed(request.stream), |stream| Cow::Owned(stream.to_string())))
+    }
+
+    /// As [`Self::admit_request`], for a viewer who gets something that outlasts the request. The
+    /// lifetime also ends with the signature, where the stream needs one.
+    ///
+    /// # Errors
+    /// Access is denied.
+    pub async fn admit_viewer(&self, request: &AccessRequest<'_>) -> Result<Grant, StreamError> {
+        let grant = self.grant_of_request(request).await?;
+
+        let is_open = self.access().play.is_open_for(request.stream);
+        let until_s = request.signed_until_s().filter(|_| !is_open);
+        let signed_for = until_s.map(|at_s| Duration::from_secs(at_s.saturating_sub(unix_s())));
+        Ok(Grant { lifetime: grant.lifetime.into_iter().chain(signed_for).min(), ..grant })
+    }
+
+    async fn grant_of_request(&self, request: &AccessRequest<'_>) -> Result<Grant, StreamError> {
         self.check(request)?;
         let address = request.address.map(Network::of_subscriber);
         self.check_viewer_ban(request.stream, address, None)?;
         let Some(back_end) = self.shared.admission.reviewer(Action::Play) else {
-            return Ok(Cow::Borrowed(request.stream));
+            return Ok(Grant::default());
         };
 
         // Boxed, so that requests without a back end do not carry its state.
         let grant = Box::pin(self.remembered_grant(back_end, request)).await?;
-        let renamed = grant.stream.map(|stream| Cow::Owned(stream.to_string()));
-        let stream = renamed.unwrap_or(Cow::Borrowed(request.stream));
-        self.check_viewer_ban(&stream, address, grant.viewer.as_deref())?;
-        Ok(stream)
+        let stream = grant.stream.as_ref().map_or(request.stream, StreamName::as_str);
+        self.check_viewer_ban(stream, address, grant.viewer.as_deref())?;
+        Ok(grant)
     }
 
     async fn remembered_grant(

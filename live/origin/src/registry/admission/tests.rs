@@ -93,6 +93,19 @@ async fn a_back_end_refuses_renames_and_limits_publishers() {
 }
 
 #[tokio::test]
+async fn a_viewers_lifetime_ends_with_the_signature_that_it_needs() {
+    let play_rules = AccessRules { keys: vec!["key".to_owned()], ..AccessRules::default() };
+    let access = StreamAccess { play: play_rules, ..StreamAccess::default() };
+    let registry = StreamRegistry::new(Config { access, ..Config::default() });
+    let query = registry.sign(&"show".into(), crate::clock::unix_s() + 3_600);
+
+    let grant = registry.admit_viewer(&play("show", &query)).await.unwrap();
+    assert!(grant.lifetime.unwrap() <= Duration::from_hours(1));
+    let grant = open_registry().admit_viewer(&play("show", &query)).await.unwrap();
+    assert_eq!(grant.lifetime, None);
+}
+
+#[tokio::test]
 async fn nobody_enters_before_the_back_end_is_set() {
     let registry = open_registry();
     registry.hold_admission();

@@ -1,0 +1,64 @@
+//! The admission of a stream's viewer to what outlasts a request: a pass, a reminder, an ingress.
+
+use live_core::url_signing::Network;
+use platform_auth::{Token, viewing::Viewing};
+use platform_http::Error;
+use proto::{
+    egress::Egress,
+    id::{RoomName, StreamName},
+    ingress::ViewerAccess,
+};
+use rooms_signal::streams::{AdmittedViewer, StreamClient};
+use state_machine::stream_cards;
+
+use super::GatewayState;
+
+/// A client that may play a stream.
+pub(crate) struct Viewer {
+    /// Its stream and its chat, whose names it may not be told.
+    pub(crate) viewing: Viewing,
+    /// The name of the chat that it is told.
+    pub(crate) shown_chat: RoomName,
+    /// The call that is on air in this stream.
+    pub(crate) broadcast: Option<Egress>,
+}
+
+impl GatewayState {
+    /// Admits a client as if it played a stream by HLS.
+    pub(crate) async fn admit_viewer(
+        &self,
+        asked_for: &StreamName,
+        client: &StreamClient<'_>,
+    ) -> Result<Viewer, Error> {
+        let origin = self.config.live.origin.as_ref().ok_or(Error::NotFound)?;
+        let AdmittedViewer { stream, lifetime, label } =
+            origin.admit_viewer(asked_for, client).await?;
+        let access = ViewerAccess {
+            until: lifetime.map(|lifetime| self.clock.now() + lifetime),
+            address: Network::of_subscriber(client.address).to_string(),
+            label,
+        };
+
+        let is_meant = |egress: &&Egress| egress.is_on_air() && egress.stream == stream;
+        let broadcast = self.log.state().egresses.egresses().find(is_meant).cloned();
+        let chat = match &broadcast {
+            Some(egress) => egress.room.clone(),
+            None => stream_cards::room_of(&stream),
+        };
+
+        // A stream's own chat is named after it, and a call may be too.
+        let reveals_stream = stream != *asked_for && chat.as_str().contains(stream.as_str());
+        let shown_chat =
+            if reveals_stream { stream_cards::room_of(asked_for) } else { chat.clone() };
+        Ok(Viewer { viewing: Viewing { stream, chat, access }, shown_chat, broadcast })
+    }
+
+    /// Makes a token end with the right of the viewer who gets it.
+    pub(crate) fn bind_to_viewer(&self, mut token: Token, viewer: &Viewer) -> Result<Token, Error> {
+        let until_s = viewer.viewing.access.until.map(|until| until.as_secs());
+        token.exp = token.exp.into_iter().chain(until_s).min();
+
+        let api_key = viewer.broadcast.as_ref().map(|egress| egress.account.as_str());
+        viewer.viewing.seal_into(&self.config.keys, api_key, token).ok_or(Error::Internal)
+    }
+}
