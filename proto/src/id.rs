@@ -145,6 +145,15 @@ impl fmt::Display for TrackKey {
 /// What stands between the name of a room and the number of one of its breakout rooms.
 const BREAKOUT_MARK: &str = "~breakout-";
 
+impl Identity {
+    /// Whether it has the form of those that Stoa gives to the bearers of links and to viewers.
+    #[must_use]
+    pub fn is_minted(&self) -> bool {
+        let parts = self.as_str().split_once('-').map(|(role, rest)| (role, rest.len()));
+        matches!(parts, Some(("guest" | "host", 20) | ("viewer", 16)))
+    }
+}
+
 impl RoomName {
     /// The name of one of this room's breakout rooms. With a random `number`, nobody can open a
     /// room of that name beforehand.
@@ -157,5 +166,17 @@ impl RoomName {
     #[must_use]
     pub fn main_room(&self) -> &str {
         self.as_str().rsplit_once(BREAKOUT_MARK).map_or(self.as_str(), |(main, _)| main)
+    }
+
+    /// Whether both rooms belong to one meeting: a main room with its breakout rooms.
+    #[must_use]
+    pub fn shares_meeting_with(&self, other: &Self) -> bool {
+        self.main_room() == other.main_room()
+    }
+
+    /// What the names of the breakout rooms of this room's meeting begin with.
+    #[must_use]
+    pub fn breakout_prefix(&self) -> String {
+        [self.main_room(), BREAKOUT_MARK].concat()
     }
 }

@@ -128,7 +128,7 @@ metrics! {
         Gauge stoa_agent_workers() "Agent workers connected to this node."
         Gauge stoa_agent_jobs(state) "Jobs of the cluster: waiting or running."
         Counter stoa_agent_offers_total(outcome) "Offers here: accepted, declined or unanswered."
-        Counter stoa_agent_refusals_total(limit) "Limits reached: workers, pools, jobs or orders."
+        Counter stoa_agent_refusals_total(limit) "Limits reached: workers, pools, dispatches, jobs or orders."
     }
     "Media" {
         Gauge stoa_peers(shard) "WebRTC peers."
@@ -316,7 +316,8 @@ metrics! {
         Counter stoa_live_transcoder_exits_total() "Unexpected transcoder exits."
         Counter stoa_live_reports_dropped_total() "Status reports beyond 1024 waiting for the log."
         Gauge stoa_egress_active() "Egresses running here."
-        Counter stoa_egress_room_limited_total() "Egresses refused because their room keeps 200."
+        Counter stoa_egress_room_limited_total() "Egresses that a limit refused to a token of one room."
+        Counter stoa_ingresses_refused_total() "New or larger ingresses that a limit refused."
         Counter stoa_egress_automatic_refused_total() "Automatic egresses, and `roomConfig.egress` of tokens, that were not started."
         Counter stoa_egress_worker_exits_total() "Unexpected worker exits."
         Counter stoa_egress_worker_frames_total() "Frames composited."

@@ -147,6 +147,18 @@ pub enum Reject {
         /// How many it may have.
         limit: usize,
     },
+    /// No further room of the meeting can be opened.
+    #[error("the meeting has {limit} open rooms, which is the limit")]
+    TooManyRoomsOfMeeting {
+        /// How many it may have.
+        limit: usize,
+    },
+    /// The rooms of the meeting have too much metadata.
+    #[error("the metadata of a room and its breakout rooms may have {limit} bytes together")]
+    MeetingTooLarge {
+        /// The bytes that they may have.
+        limit: usize,
+    },
 }
 
 impl From<Reject> for NodeError {
@@ -169,9 +181,10 @@ impl Reject {
             | Self::PublishDataNotPermitted
             | Self::SubscribeNotPermitted => ErrorCode::NotPermitted,
             Self::NameLength { .. } => ErrorCode::NameTooLong,
-            Self::MetadataTooLarge { .. } | Self::RoomTooLarge { .. } => {
-                ErrorCode::MetadataTooLarge
-            }
+            Self::MetadataTooLarge { .. }
+            | Self::RoomTooLarge { .. }
+            | Self::MeetingTooLarge { .. } => ErrorCode::MetadataTooLarge,
+            Self::TooManyRoomsOfMeeting { .. } => ErrorCode::TooMany,
             Self::TooManyTracks { .. } | Self::TooManyDataTracks { .. } => ErrorCode::TooManyTracks,
             Self::DataTrackExists { .. } => ErrorCode::MalformedRequest,
             Self::TrackSidTaken { .. } => ErrorCode::Internal,

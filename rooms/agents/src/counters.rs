@@ -7,7 +7,7 @@ pub(crate) fn register() {
     for outcome in ["accepted", "declined", "unanswered"] {
         offers(outcome).increment(0);
     }
-    for limit in ["workers", "pools", "jobs", "orders"] {
+    for limit in ["workers", "pools", "dispatches", "jobs", "orders"] {
         refusals(limit).increment(0);
     }
 }

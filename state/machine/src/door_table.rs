@@ -49,6 +49,14 @@ impl DoorTable {
         self.doors.len()
     }
 
+    /// How many rooms that are named like breakout rooms of this room's meeting have a door of
+    /// their own.
+    pub(crate) fn count_strays(&self, room: &RoomName) -> usize {
+        let prefix = room.breakout_prefix();
+        let from_prefix = self.doors.range(RoomName::from(prefix.as_str())..);
+        from_prefix.take_while(|(name, _)| name.as_str().starts_with(&prefix)).count()
+    }
+
     pub(crate) fn due(&self, now: LogTime) -> impl Iterator<Item = &RoomName> {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, room)| room)
     }

@@ -40,6 +40,7 @@ pub mod library;
 pub mod links;
 mod losses;
 mod machine;
+mod makers;
 pub mod mixes;
 pub mod notes;
 pub mod objects;
@@ -49,8 +50,11 @@ pub mod push;
 pub mod recordings;
 pub mod reports;
 pub mod rooms;
+pub mod shares;
 pub mod sms;
 mod snapshot;
+mod standing_table;
+pub mod standings;
 pub mod stream_bans;
 pub mod stream_cards;
 pub mod stream_sessions;
@@ -112,4 +116,6 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<chat_invitations::ChatInvitations>(),
     Registration::of::<reports::Reports>(),
     Registration::of::<backups::Backups>(),
+    Registration::of::<shares::ParticipantEgresses>(),
+    Registration::of::<shares::ParticipantIngresses>(),
 ];

@@ -50,6 +50,7 @@
 //! - Every map has a limit ([`ROOMS_MAX`], [`MEMBERS_MAX`], [`EXCEPTIONS_MAX`],
 //!   [`REVOCATIONS_MAX`], ..).
 //! - A room has a limit in bytes ([`ROOM_SHARED_BYTES_MAX`], from [`Level::STORE`] on).
+//! - A room and its breakout rooms share their limits (`meeting`, from [`Level::RELEASE_0_4`] on).
 //! - Equal histories give byte-identical snapshots.
 //!
 //! # Order of events
@@ -78,6 +79,7 @@ mod forward;
 pub mod ingress;
 mod invariant;
 mod limit;
+mod meeting;
 mod permission;
 mod publication;
 mod revocation;
@@ -113,6 +115,7 @@ pub use crate::{
         AUDIENCE_ENTRIES_MAX, ENCODINGS_MAX, EXCEPTIONS_MAX, MEMBERS_MAX, OPAQUE_NUMBERS_MAX,
         ROOMS_MAX,
     },
+    meeting::{MEETING_METADATA_BYTES_MAX, MEETING_ROOMS_MAX},
     revocation::{REVOCATIONS_MAX, REVOCATIONS_OF_ROOM_MAX},
     size::{
         AUDIENCE_BYTES_MAX, EXCEPTIONS_BYTES_MAX, LISTENER_AUDIENCE_BYTES_MAX,
@@ -170,7 +173,7 @@ impl Rooms {
         self.at = self.at.max(at);
         let room = &command.room;
         let due_before = self.expires_at(room);
-        let result = self.dispatch(level, room, &command.action);
+        let result = self.dispatch_within_meeting(level, room, &command.action);
         self.file_expiry(room, due_before);
         if cfg!(debug_assertions) {
             self.check_room(room);
@@ -327,6 +330,7 @@ impl Rooms {
             Some(open) => open.check_newcomer(newcomer),
             None if may_create => {
                 limit::check_participant(newcomer)?;
+                self.check_meeting_has_place(room)?;
                 self.check_room_for_another()
             }
             None => Err(not_found(room)),

@@ -4,6 +4,7 @@
 use livekit_protocol as pb;
 use platform_http::{Caller, Error};
 use proto::{
+    error::ErrorCode,
     id::{Identity, RoomName},
     level::Level,
     room::RoomSettings,
@@ -47,7 +48,14 @@ pub(crate) async fn for_token(
 
     let opening = opening_for(shared, caller);
     let command = Command::EnsureDispatches { room: room.clone(), opening, specs };
-    shared.submit::<Agents>(&command).await
+    shared.submit::<Agents>(&command).await.inspect_err(count_refusal)
+}
+
+/// Counts a dispatch that the limit of its room or its meeting has refused.
+pub(crate) fn count_refusal(error: &Error) {
+    if error.code() == ErrorCode::TooMany {
+        metrics::counter!("stoa_agent_refusals_total", "limit" => "dispatches").increment(1);
+    }
 }
 
 /// Dispatches a worker's agent to an open room that lacks it, for the worker's `simulate_job`. The

@@ -42,7 +42,7 @@ impl Rpc<'_> {
         let id = id_from("AD_", rand::random());
         let opening = dispatch::opening_for(shared, &self.caller);
         let command = Command::CreateDispatch { room: room.clone(), opening, id: id.clone(), spec };
-        shared.submit::<Agents>(&command).await?;
+        shared.submit::<Agents>(&command).await.inspect_err(dispatch::count_refusal)?;
         self.form.write(&self.find_dispatch(&room, &id)?)
     }
 

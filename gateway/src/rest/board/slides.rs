@@ -9,12 +9,13 @@ use axum::{
 };
 use bytes::Bytes;
 use platform_http::{
-    ApiState, Error, body,
+    ApiState, Caller, Error, body,
     rest::{Endpoints, Operation, PathParameters, admit},
 };
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
+    level::Level,
     room::Reject,
 };
 use state_machine::board::{self, Action, Page};
@@ -72,14 +73,19 @@ async fn upload(
     let image = body::read(image, SLIDE_BYTES_MAX).await;
     let image = image.map_err(|_| Error::TooLarge { limit: SLIDE_BYTES_MAX })?;
     media_type(&image).ok_or(Error::MediaType("a PNG or JPEG image"))?;
-    check_fits(&api, room.clone(), &id).await.inspect_err(count_refusal)?;
+    check_fits(&api, &caller, room.clone(), id.clone(), image.len())
+        .await
+        .inspect_err(count_refusal)?;
 
     // A task of its own removes its temporary file even if the client hangs up.
     let stored = tokio::spawn(store(blobs.clone(), image)).await;
     let slide = stored.map_err(|_| Error::Internal)??;
 
     let page = Page { id, slide: slide.clone() };
-    let changed = change(&api, &caller, room, Action::SetPage(page)).await;
+    // Back ends have no share, and older nodes know none.
+    let has_share = caller.participant_room().is_some() && api.log.level() >= Level::RELEASE_0_4;
+    let action = if has_share { Action::SetPageWithinShare(page) } else { Action::SetPage(page) };
+    let changed = change(&api, &caller, room, action).await;
     changed.inspect_err(|_| blobs.abandon(&slide))
 }
 
@@ -105,14 +111,28 @@ async fn download(
 }
 
 /// Refuses a slide before it costs disk space and log entries.
-async fn check_fits(api: &ApiState, room: RoomName, page: &str) -> Result<(), Error> {
+async fn check_fits(
+    api: &ApiState,
+    caller: &Caller,
+    room: RoomName,
+    page: String,
+    bytes: usize,
+) -> Result<(), Error> {
     api.log.linearizable().await?;
-    if api.log.state().rooms.room(&room).is_none() {
+    let state = api.log.state();
+    if state.rooms.room(&room).is_none() {
         return Err(Error::Refused(Reject::RoomNotFound { room }.into()));
     }
 
-    let board = api.log.read(move |rows| board::of_room(rows, &room)).await?;
-    Ok(board::check_page_fits(&board, page)?)
+    let is_participant = caller.participant_room().is_some();
+    let checked = api.log.read(move |rows| -> Result<(), NodeError> {
+        board::check_page_fits(&board::of_room(rows, &room), &page)?;
+        if is_participant {
+            board::check_slide_fits(&state, rows, &room, &page, bytes as u64)?;
+        }
+        Ok(())
+    });
+    Ok(checked.await??)
 }
 
 /// Returns the id of the new blob.

@@ -4,6 +4,7 @@ mod agents;
 mod breakouts;
 mod door;
 mod notes;
+mod shares;
 
 use serde_json::{Value, json};
 

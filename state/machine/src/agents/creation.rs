@@ -2,11 +2,14 @@
 
 use alloc::{collections::BTreeSet, string::String, sync::Arc, vec, vec::Vec};
 
-use proto::id::{Identity, RoomName};
+use proto::{
+    id::{Identity, RoomName},
+    level::Level,
+};
 
 use super::{
-    Agents, Dispatch, DispatchSpec, Event, JOBS_MAX, JOBS_OF_ROOM_MAX, Job, JobKey, JobType, Pool,
-    Status, put_job,
+    Agents, Dispatch, DispatchSpec, Event, JOBS_MAX, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job,
+    JobKey, JobType, Pool, Status, put_job,
 };
 use crate::{
     State, Transaction,
@@ -57,9 +60,8 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
     let existing = jobs.filter(|job| !matches!(job.status, Status::Stopping { .. }));
     let existing: BTreeSet<Purpose<'_>> =
         existing.map(|job| (job.dispatch.as_str(), &job.pool, job.participant.as_ref())).collect();
-    let mut free = JOBS_OF_ROOM_MAX
-        .saturating_sub(state.agents.jobs_of(room).count())
-        .min(JOBS_MAX.saturating_sub(state.agents.job_count()));
+    // Most joins need no job, so the others are counted only when one is to be made.
+    let mut free = None;
 
     for dispatch in state.agents.dispatches(room) {
         for pool in state.agents.pools().filter(|pool| dispatch.spec.asks_for(pool)) {
@@ -68,15 +70,29 @@ pub(super) fn create_missing(tx: &mut Transaction<'_>, room: &RoomName, only: Op
                 if existing.contains(&purpose) {
                     continue;
                 }
-                if free == 0 {
+                let free = free.get_or_insert_with(|| free_jobs(&state, tx.level, room));
+                if *free == 0 {
                     tx.emit::<Agents>(vec![Event::JobsRefused(room.clone())]);
                     return;
                 }
-                free -= 1;
+                *free -= 1;
                 create_job(tx, room, purpose);
             }
         }
     }
+}
+
+/// How many more jobs a room may have.
+fn free_jobs(state: &State, level: Level, room: &RoomName) -> usize {
+    let count = |room: &RoomName| state.agents.jobs_of(room).count();
+    let free_in_cluster = JOBS_MAX.saturating_sub(state.agents.job_count());
+    let free = JOBS_OF_ROOM_MAX.saturating_sub(count(room)).min(free_in_cluster);
+    if level < Level::RELEASE_0_4 {
+        return free;
+    }
+
+    let of_meeting = state.rooms.rooms_of_meeting(room).map(count).sum();
+    free.min(JOBS_OF_MEETING_MAX.saturating_sub(of_meeting))
 }
 
 fn add_default_dispatch(tx: &mut Transaction<'_>, room: &RoomName) {

@@ -6,6 +6,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
+    level::Level,
     room::{
         self,
         command::Action,
@@ -14,8 +15,9 @@ use proto::{
 };
 
 use super::{
-    AgentTable, Agents, DISPATCH_BYTES_OF_ROOM_MAX, DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec,
-    Event, Opening, check_agent, check_length, creation, lifecycle, select_jobs,
+    AgentTable, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCH_BYTES_OF_ROOM_MAX,
+    DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Event, Opening, check_agent, check_length,
+    creation, lifecycle, select_jobs,
 };
 use crate::{Domain as _, Transaction, agent_model::RoomDispatches, agent_table, rooms::Rooms};
 
@@ -50,7 +52,7 @@ pub(super) fn create(
     }
     let open = check_opening(tx, room, opening)?;
     let mut row = tx.state().agents.row(room);
-    check_additions(&row, core::slice::from_ref(&spec))?;
+    check_additions(tx, &row, core::slice::from_ref(&spec))?;
 
     row.dispatches.push(Dispatch { id, created_at: tx.at, spec: Arc::new(spec) });
     commit(tx, row, open)
@@ -68,7 +70,7 @@ pub(super) fn ensure(
         return Ok(());
     }
     let mut row = tx.state().agents.row(room);
-    check_additions(&row, &specs)?;
+    check_additions(tx, &row, &specs)?;
 
     let has_default = specs.iter().any(|spec| spec.has_agent_of(&DispatchSpec::default()));
     if !open.is_empty() || has_default {
@@ -120,7 +122,11 @@ fn check_opening(
     Ok([create].into_iter().chain(set_delay).collect())
 }
 
-fn check_additions(row: &RoomDispatches, added: &[DispatchSpec]) -> Result<(), NodeError> {
+fn check_additions(
+    tx: &Transaction<'_>,
+    row: &RoomDispatches,
+    added: &[DispatchSpec],
+) -> Result<(), NodeError> {
     if row.dispatches.len() + added.len() > DISPATCHES_OF_ROOM_MAX {
         let message = format!("a room may have {DISPATCHES_OF_ROOM_MAX} dispatches");
         return Err(NodeError::new(ErrorCode::TooMany, message));
@@ -132,8 +138,28 @@ fn check_additions(row: &RoomDispatches, added: &[DispatchSpec]) -> Result<(), N
     }
 
     let specs = row.dispatches.iter().map(|dispatch| &*dispatch.spec).chain(added);
-    let bytes = specs.map(|spec| spec.metadata.len() + attribute_bytes(spec)).sum();
-    check_length("the data of the room's dispatches", bytes, DISPATCH_BYTES_OF_ROOM_MAX)
+    let bytes = specs.map(data_bytes).sum();
+    check_length("the data of the room's dispatches", bytes, DISPATCH_BYTES_OF_ROOM_MAX)?;
+
+    if tx.level < Level::RELEASE_0_4 || added.iter().all(|spec| data_bytes(spec) == 0) {
+        return Ok(());
+    }
+    let state = tx.state();
+    let other_rooms = state.rooms.rooms_of_meeting(&row.room).filter(|room| **room != row.room);
+    let elsewhere = other_rooms.flat_map(|room| state.agents.dispatches(room));
+    let bytes_elsewhere: usize = elsewhere.map(|dispatch| data_bytes(&dispatch.spec)).sum();
+    if bytes + bytes_elsewhere > DISPATCH_BYTES_OF_MEETING_MAX {
+        let message = format!(
+            "the dispatches of a room and its breakout rooms may have \
+             {DISPATCH_BYTES_OF_MEETING_MAX} bytes of metadata and attributes"
+        );
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    Ok(())
+}
+
+fn data_bytes(spec: &DispatchSpec) -> usize {
+    spec.metadata.len() + attribute_bytes(spec)
 }
 
 fn attribute_bytes(spec: &DispatchSpec) -> usize {

@@ -47,10 +47,14 @@ pub const POOLS_MAX: usize = 1_024;
 pub const JOBS_MAX: usize = 65_536;
 /// Most jobs of one room.
 pub const JOBS_OF_ROOM_MAX: usize = 1_024;
+/// Most jobs of a room and its breakout rooms, from [`Level::RELEASE_0_4`] on.
+pub const JOBS_OF_MEETING_MAX: usize = JOBS_MAX / 8;
 /// Most dispatches of one room, without that of the unnamed agent.
 pub const DISPATCHES_OF_ROOM_MAX: usize = 32;
 /// Most bytes of metadata and attributes in all dispatches of one room, which share a row.
 pub const DISPATCH_BYTES_OF_ROOM_MAX: usize = 768 << 10;
+/// The same for a room and its breakout rooms, from [`Level::RELEASE_0_4`] on.
+pub const DISPATCH_BYTES_OF_MEETING_MAX: usize = 8 << 20;
 /// A job is not restarted after this many failures in a row.
 pub const ATTEMPTS_MAX: u32 = 5;
 /// The longest name of a deployment.
@@ -157,7 +161,7 @@ pub enum Event {
     JobChanged(JobKey),
     /// The dispatches of a room changed.
     DispatchesChanged,
-    /// Jobs were not made, because of [`JOBS_MAX`] or [`JOBS_OF_ROOM_MAX`].
+    /// Jobs were not made, because the cluster, the meeting or the room has as many as it may.
     JobsRefused(RoomName),
 }
 

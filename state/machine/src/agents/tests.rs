@@ -6,7 +6,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     grant::ParticipantKind,
-    id::NodeId,
+    id::{NodeId, RoomName},
     media::{MediaKind, Source},
     room::{
         LeaveReason, Participant, Publication, RoomSettings,
@@ -16,8 +16,9 @@ use proto::{
 };
 
 use super::{
-    ATTEMPTS_MAX, Agents, Command, DISPATCHES_OF_ROOM_MAX, DispatchSpec, JOBS_OF_ROOM_MAX, Job,
-    JobAction, JobType, Opening, Outcome, Pool, RestartPolicy, Status, WorkerSocket,
+    ATTEMPTS_MAX, Agents, Command, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCHES_OF_ROOM_MAX,
+    DispatchSpec, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job, JobAction, JobType, Opening, Outcome,
+    Pool, RestartPolicy, Status, WorkerSocket,
 };
 use crate::{Domain as _, Machine, tests::Replica};
 
@@ -242,6 +243,48 @@ fn a_room_has_a_limit_of_jobs() {
         hall.join(&format!("person {person}"));
     }
     assert_eq!(hall.jobs().len(), JOBS_OF_ROOM_MAX);
+}
+
+/// Opens a room with these dispatches.
+fn dispatch_to(hall: &mut Hall, room: RoomName, specs: Vec<DispatchSpec>) -> Result<(), ErrorCode> {
+    let settings = RoomSettings::default();
+    let opening = Some(Opening { sid: "RM_1".into(), settings, playout_delay: None });
+    let command = Command::EnsureDispatches { room, opening, specs };
+    hall.replica.apply::<Agents>(&command).map_err(|error| error.code)
+}
+
+fn breakout(number: usize) -> RoomName {
+    RoomName::from(ROOM).breakout(number as u64)
+}
+
+#[test]
+fn a_meeting_has_a_limit_of_jobs_and_leaves_others_theirs() {
+    let mut hall = Hall::default();
+    for number in 0..JOBS_OF_ROOM_MAX / DISPATCHES_OF_ROOM_MAX {
+        let namespace = format!("{number}");
+        hall.apply(&Command::AddPool(Pool { namespace, ..pool("", JobType::Room) })).unwrap();
+    }
+    let specs = || vec![named(""); DISPATCHES_OF_ROOM_MAX];
+    for number in 0..=JOBS_OF_MEETING_MAX / JOBS_OF_ROOM_MAX {
+        dispatch_to(&mut hall, breakout(number), specs()).unwrap();
+    }
+    assert_eq!(hall.jobs().len(), JOBS_OF_MEETING_MAX);
+
+    dispatch_to(&mut hall, "yard".into(), specs()).unwrap();
+    assert_eq!(hall.jobs().len(), JOBS_OF_MEETING_MAX + JOBS_OF_ROOM_MAX);
+}
+
+#[test]
+fn the_dispatches_of_a_meeting_share_their_bytes() {
+    let mut hall = Hall::default();
+    let bytes = 512 << 10;
+    let large = || vec![DispatchSpec { metadata: "m".repeat(bytes), ..named("tutor") }];
+    for number in 0..DISPATCH_BYTES_OF_MEETING_MAX / bytes {
+        dispatch_to(&mut hall, breakout(number), large()).unwrap();
+    }
+    assert_eq!(dispatch_to(&mut hall, ROOM.into(), large()), Err(ErrorCode::TooMany));
+    dispatch_to(&mut hall, ROOM.into(), vec![named("tutor")]).unwrap();
+    dispatch_to(&mut hall, "yard".into(), large()).unwrap();
 }
 
 #[test]

@@ -5,6 +5,7 @@ use alloc::{format, string::String};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
+    level::Level,
     media::Source,
 };
 
@@ -13,6 +14,7 @@ use super::{
     checks::{self, AUTHOR_BYTES_MAX, BOARD_BYTES_MAX, HOST_RESERVE_BYTES},
     no_page,
     rows::{self, Change, ELEMENTS},
+    shares::{self, MEETING_ELEMENT_BYTES_MAX},
 };
 use crate::{State, Transaction, key};
 
@@ -122,8 +124,16 @@ fn check_space(
     };
 
     let board_max = BOARD_BYTES_MAX - if actor.is_host { 0 } else { HOST_RESERVE_BYTES };
-    if rows::ledger(tx, room).bytes + added_bytes > board_max {
+    let board_bytes = rows::ledger(tx, room).bytes + added_bytes;
+    if board_bytes > board_max {
         return full("the board", board_max);
+    }
+    let meeting_max =
+        MEETING_ELEMENT_BYTES_MAX - if actor.is_host { 0 } else { HOST_RESERVE_BYTES };
+    if tx.level >= Level::RELEASE_0_4
+        && board_bytes + shares::element_bytes_elsewhere(tx.state(), tx, room) > meeting_max
+    {
+        return full("a room and its breakout rooms", meeting_max);
     }
     let own_bytes = rows::author_bytes(tx, room, &actor.identity);
     if !actor.is_host && own_bytes + added_bytes > AUTHOR_BYTES_MAX {

@@ -4,12 +4,13 @@
 //! change with its version, so they notice a gap and read the board again.
 //!
 //! Codemap: `model` rows and commands; `rows` tables and announcements; `checks` rights and limits;
-//! `drawing` elements; this file settings and pages.
+//! `shares` those of a meeting; `drawing` elements; this file settings and pages.
 
 mod checks;
 mod drawing;
 mod model;
 mod rows;
+mod shares;
 #[cfg(test)]
 mod tests;
 
@@ -30,6 +31,9 @@ pub use self::{
     },
     model::{Action, Actor, Board, Command, Element, Kind, Page, Shape, Update},
     rows::{elements, of_room, version},
+    shares::{
+        MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, check_slide_fits,
+    },
 };
 use crate::{Domain, Transaction, blobs};
 
@@ -44,8 +48,11 @@ impl Domain for Boards {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        match command.action {
+            Action::SetPageWithinShare(_) => Level::RELEASE_0_4,
+            _ => Level::STORE,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<u32, NodeError> {
@@ -58,6 +65,11 @@ impl Domain for Boards {
         match action {
             Action::Update(change) => update(tx, &room, &actor, change),
             Action::SetPage(page) => set_page(tx, &room, &actor, page),
+            Action::SetPageWithinShare(page) => {
+                let bytes = blobs::require(tx, &page.slide)?.bytes;
+                check_slide_fits(tx.state(), tx, &room, &page.id, bytes)?;
+                set_page(tx, &room, &actor, page)
+            }
             Action::RemovePage { page } => remove_page(tx, &room, &actor, &page),
             Action::Draw { page, id, shape } => drawing::draw(tx, &room, &actor, page, id, shape),
             Action::Erase { page, id } => drawing::erase(tx, &room, &actor, &page, &id),

@@ -168,6 +168,8 @@ pub enum Action {
         /// The page.
         page: String,
     },
+    /// As [`Self::SetPage`] for a participant's slide, which must fit into the meeting's share.
+    SetPageWithinShare(Page),
 }
 
 /// New values for fields of [`Board`]; `None` keeps one.

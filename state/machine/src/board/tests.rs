@@ -6,13 +6,15 @@ use core::time::Duration;
 use proto::{
     error::ErrorCode,
     grant::Permission,
+    id::RoomName,
     room::{Participant, command::Action as RoomAction},
     store::{Direction, View as _, space},
 };
 
 use super::{
-    Action, Actor, BOARD_BYTES_MAX, Boards, Command, HOST_RESERVE_BYTES, Kind, PAGES_MAX,
-    POINTS_MAX, Page, Shape, Update, elements, of_room, rows,
+    Action, Actor, BOARD_BYTES_MAX, Boards, Command, HOST_RESERVE_BYTES, Kind,
+    MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, PAGES_MAX, POINTS_MAX,
+    Page, Shape, Update, elements, of_room, rows,
 };
 use crate::{
     Domain as _,
@@ -64,9 +66,13 @@ fn ids(replica: &Replica) -> Vec<String> {
 }
 
 fn store_blob(replica: &mut Replica, id: &str) {
+    store_blob_of(replica, id, 7);
+}
+
+fn store_blob_of(replica: &mut Replica, id: &str, bytes: u64) {
     let create = blobs::Command::Create {
         id: id.into(),
-        bytes: 7,
+        bytes,
         sha256: [0; 32],
         place: Place::Bucket,
         unused_for: Duration::from_hours(24),
@@ -188,4 +194,59 @@ fn a_closed_room_leaves_no_row_and_releases_its_slides() {
         &mut |key, _| panic!("{key:?} is left"),
     );
     assert_eq!(act(&mut replica, "teacher", open(true)), Err(ErrorCode::RoomNotFound));
+}
+
+/// The teacher's action in the breakout room of this number, which is opened for it.
+fn act_in_breakout(replica: &mut Replica, number: usize, action: Action) -> Result<(), ErrorCode> {
+    let room = RoomName::from("class").breakout(number as u64);
+    replica.open(room.as_str());
+    let actor = Actor { identity: "teacher".into(), is_host: true };
+    replica.apply::<Boards>(&Command { room, actor, action }).map(drop).map_err(|error| error.code)
+}
+
+fn participants_slide(id: &str, slide: &str) -> Action {
+    Action::SetPageWithinShare(Page { id: id.into(), slide: slide.into() })
+}
+
+#[test]
+fn the_slides_of_participants_share_the_bytes_of_their_meeting() {
+    let mut replica = class();
+    store_blob_of(&mut replica, "half", MEETING_SLIDE_BYTES_MAX / 2);
+    store_blob(&mut replica, "small");
+    for number in 0..2 {
+        act_in_breakout(&mut replica, number, participants_slide("1", "half")).unwrap();
+    }
+    let small = || participants_slide("1", "small");
+    assert_eq!(act(&mut replica, "teacher", small()), Err(ErrorCode::TooMany));
+    assert_eq!(references(&replica, "small"), 0);
+
+    act_in_breakout(&mut replica, 0, small()).expect("a replaced slide frees its bytes");
+    act(&mut replica, "teacher", small()).unwrap();
+    act(&mut replica, "teacher", page("2", "half")).expect("a back end has no share");
+}
+
+#[test]
+fn a_meeting_has_a_limited_number_of_slides() {
+    let mut replica = class();
+    store_blob(&mut replica, "small");
+    for number in 0..MEETING_SLIDES_MAX {
+        let slide = page(&format!("{}", number % PAGES_MAX), "small");
+        act_in_breakout(&mut replica, number / PAGES_MAX, slide).unwrap();
+    }
+    let further = act(&mut replica, "teacher", participants_slide("1", "small"));
+    assert_eq!(further, Err(ErrorCode::TooMany));
+}
+
+#[test]
+fn the_boards_of_a_meeting_share_the_bytes_of_their_elements() {
+    let mut replica = class();
+    let full_boards = MEETING_ELEMENT_BYTES_MAX / BOARD_BYTES_MAX;
+    let taken = (0..).take_while(|number: &usize| {
+        let stroke = stroke("1", &format!("{number}"), POINTS_MAX);
+        act_in_breakout(&mut replica, number % (full_boards + 1), stroke).is_ok()
+    });
+    assert_eq!(taken.count(), MEETING_ELEMENT_BYTES_MAX / (128 + 4 * POINTS_MAX));
+
+    act_in_breakout(&mut replica, 0, Action::Clear { page: "1".into() }).unwrap();
+    act(&mut replica, "pupil-1", stroke("1", "a", POINTS_MAX)).unwrap();
 }

@@ -7,8 +7,9 @@
 //! A session is kept for the retention after its end, and a call as long as one of its sessions.
 //!
 //! Codemap: `model` types; `room_events` calls and sessions; `samples` their series, and how it is
-//! thinned; `findings` what stands out in a series; `sweep` lost nodes, ends and retention; `rows`
-//! tables and indexes; `queries` reading; `webhook` the summary's JSON.
+//! thinned; `findings` what stands out in a series; `sweep` lost nodes, ends and retention;
+//! `shares` whose sessions give way; `rows` tables and indexes; `queries` reading; `webhook` the
+//! summary's JSON.
 
 mod findings;
 mod model;
@@ -16,6 +17,7 @@ mod queries;
 mod room_events;
 mod rows;
 mod samples;
+mod shares;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -37,8 +39,7 @@ use crate::{Domain, Tick, Transaction};
 
 /// The most sessions in one [`Report`], so that it does not hold up calls.
 pub const REPORT_SESSIONS_MAX: usize = 256;
-/// The most ended sessions that are kept of one room; the oldest gives way. Whoever can join a room
-/// again and again displaces no other room's history.
+/// The most ended sessions that are kept of one room; the oldest gives way.
 pub const ROOM_SESSIONS_MAX: u32 = 10_000;
 
 /// The history of calls.

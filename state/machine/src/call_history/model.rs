@@ -20,7 +20,8 @@ const DAY_S: u64 = 24 * 3600;
 pub struct Settings {
     /// For how many days after its end a session is kept; 0: none is recorded.
     pub retention_days: u16,
-    /// The most sessions that are kept; those that ended first give way.
+    /// The most sessions that are kept; beyond it, those of the largest shares give way, and
+    /// then those that ended first.
     pub sessions_max: u32,
     /// Whether the end of a call causes a webhook.
     pub has_webhook: bool,

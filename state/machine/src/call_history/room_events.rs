@@ -12,6 +12,7 @@ use super::{
     Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, findings,
     model::SessionKey,
     rows::{self, SUMMARIES, SUSPECTS, Suspect},
+    shares,
 };
 use crate::Transaction;
 
@@ -148,6 +149,7 @@ fn on_left(tx: &mut Transaction<'_>, room: &RoomName, gone: &Participant, reason
     }
     rows::put_session(tx, &session);
 
+    shares::add_ended(tx, room, &session.identity, session.key);
     if rows::add_ended(tx, room, session.key) > ROOM_SESSIONS_MAX
         && let Some(oldest) = rows::first_ended_in(tx, room)
     {

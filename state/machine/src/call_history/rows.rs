@@ -9,7 +9,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Call, CallHistory, Sample, Session, Settings, model::SessionKey};
+use super::{Call, CallHistory, Sample, Session, Settings, model::SessionKey, shares};
 use crate::{Table, Transaction, key};
 
 /// One row.
@@ -40,6 +40,7 @@ const ENDED_COUNTS: Table<u32> = Table::of::<CallHistory>(11);
 pub(super) const SUSPECTS: Table<Suspect> = Table::of::<CallHistory>(12);
 /// The calls whose webhook is due at a time, by that time and their number.
 pub(super) const SUMMARIES: Table<(LogTime, u64)> = Table::of::<CallHistory>(13);
+// The tables 14 to 16 are those of `shares`.
 
 /// What belongs to no single call.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
@@ -81,7 +82,7 @@ pub(super) fn summary_key(due_at: LogTime, call: u64) -> Vec<u8> {
     [due_at.0.to_be_bytes(), call.to_be_bytes()].concat()
 }
 
-fn timed_key(at: LogTime, session: SessionKey) -> Vec<u8> {
+pub(super) fn timed_key(at: LogTime, session: SessionKey) -> Vec<u8> {
     [at.0.to_be_bytes().as_slice(), &session.bytes()].concat()
 }
 
@@ -216,6 +217,8 @@ pub(super) fn remove_session(tx: &mut Transaction<'_>, key: SessionKey) {
         0 => ENDED_COUNTS.remove(tx, room.as_bytes()),
         count => ENDED_COUNTS.put(tx, room.as_bytes(), &count),
     }
+
+    shares::remove_ended(tx, &call.room, &session.identity, departure.at, key);
 
     call.kept_sessions = call.kept_sessions.saturating_sub(1);
     put_call(tx, &call);

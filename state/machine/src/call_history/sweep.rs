@@ -10,7 +10,7 @@ use super::{
     model::SessionKey,
     room_events,
     rows::{self, ENDED, SUMMARIES, SUSPECTS},
-    webhook,
+    shares, webhook,
 };
 use crate::{Tick, Transaction};
 
@@ -96,7 +96,7 @@ fn is_removal_due(view: &dyn View, now: LogTime) -> bool {
         || sessions.saturating_sub(settings.sessions_max) > settings.sessions_max / EXCESS_PART
 }
 
-/// The session that ended first, if it is no longer to be kept.
+/// The next session that is no longer to be kept.
 fn next_removal(view: &dyn View, now: LogTime) -> Option<(SessionKey, Removal)> {
     let (ended_at, session) = ENDED.list(view, &[], 1).pop()?;
     let head = rows::head(view);
@@ -104,5 +104,9 @@ fn next_removal(view: &dyn View, now: LogTime) -> Option<(SessionKey, Removal)> 
     if !head.settings.is_enabled() || ended_at + head.settings.retention() <= now {
         return Some((session, Removal::Expiry));
     }
-    (head.sessions > head.settings.sessions_max).then_some((session, Removal::Limit))
+    let sessions_max = head.settings.sessions_max;
+    if head.sessions <= sessions_max {
+        return None;
+    }
+    Some((shares::first_beyond_share(view, sessions_max).unwrap_or(session), Removal::Limit))
 }

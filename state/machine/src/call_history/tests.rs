@@ -213,6 +213,57 @@ fn one_room_keeps_no_more_than_its_share() {
     assert_eq!(latest_sessions(&replica)[0].0.id.as_str(), "PA_restless.2");
 }
 
+/// A history of 100 sessions, in which Ada has left the rooms `yard` and `hall`.
+fn small_history() -> Replica {
+    let mut replica = Replica::default();
+    configure(&mut replica, Settings { sessions_max: 100, ..Settings::DEFAULT });
+    for room in ["yard", "hall"] {
+        visit(&mut replica, room, "ada", 0);
+    }
+    replica
+}
+
+fn visit(replica: &mut Replica, room: &str, identity: &str, number: u64) {
+    replica.at = replica.at + Duration::from_millis(1);
+    join(replica, room, &format!("{identity}.{room}{number}"), 1);
+    leave(replica, room, identity, LeaveReason::ClientInitiated);
+    replica.tick(&[1]);
+}
+
+fn rooms_with_ada(replica: &Replica) -> Vec<String> {
+    let filter = CallFilter { room: None, identity: Some("ada".into()) };
+    let found = calls(&replica.rows, &filter, None, 100).items;
+    found.iter().map(|call| call.room.as_str().into()).collect()
+}
+
+#[test]
+fn somebody_who_joins_again_and_again_displaces_only_their_own_sessions() {
+    let mut replica = small_history();
+    for number in 0..130 {
+        visit(&mut replica, "hall", "restless", number);
+    }
+    for number in 0..130 {
+        visit(&mut replica, &format!("group-{number}"), "restless", number);
+    }
+    assert_eq!(rooms_with_ada(&replica), ["hall", "yard"]);
+    assert!((100..=101).contains(&rows::head(&replica.rows).sessions));
+}
+
+#[test]
+fn a_meeting_with_ever_new_identities_and_rooms_displaces_only_its_own_sessions() {
+    let mut replica = small_history();
+    for number in 0..130 {
+        let breakout = proto::id::RoomName::from("hall").breakout(number);
+        visit(&mut replica, breakout.as_str(), &format!("guest-{number}"), number);
+    }
+    assert_eq!(rooms_with_ada(&replica), ["yard"]);
+
+    configure(&mut replica, Settings { retention_days: 0, ..Settings::DEFAULT });
+    replica.at = replica.at + DAY;
+    while replica.tick(&[1]) > 0 {}
+    assert_eq!(row_count(&replica), 1, "only the head stays");
+}
+
 #[test]
 fn without_a_retention_nothing_is_recorded() {
     let mut replica = Replica::default();

@@ -4,6 +4,7 @@
 //! participants share. They stay while their participant changes its node or is moved to another
 //! room, and end when it leaves.
 
+mod shares;
 #[cfg(test)]
 mod tests;
 
@@ -62,8 +63,10 @@ impl Domain for DataBlobs {
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
         let Command::Store(owner, blob) = command;
         check_permission(tx.state(), &owner)?;
-        check_limits(tx, &owner.sid, &blob)?;
+        let bytes = check_limits(tx, &owner.sid, &blob)?;
+        shares::check(tx, &owner.room, &owner.sid, bytes)?;
 
+        shares::record(tx, &owner.room, &owner.sid, bytes);
         BLOBS.put(tx, &row_key(&owner.sid, &blob.key), &blob);
         Ok(())
     }
@@ -79,12 +82,17 @@ impl Domain for DataBlobs {
                 EventKind::ParticipantLeft(participant, _) if participant.kind.is_forwarded() => {}
                 EventKind::ParticipantLeft(participant, reason) => {
                     let blobs = take_all(tx, &participant.sid);
+                    if !blobs.is_empty() {
+                        shares::record(tx, &event.room, &participant.sid, 0);
+                    }
                     if *reason == LeaveReason::Moved {
                         tx.moving_data_blobs.extend(blobs);
                     }
                 }
                 // A move is a departure and a join with a new sid, in one transaction.
-                EventKind::ParticipantJoined(participant) => {
+                EventKind::ParticipantJoined(participant) if !tx.moving_data_blobs.is_empty() => {
+                    let bytes = tx.moving_data_blobs.iter().map(DataBlob::bytes).sum();
+                    shares::record(tx, &event.room, &participant.sid, bytes);
                     for blob in core::mem::take(&mut tx.moving_data_blobs) {
                         BLOBS.put(tx, &row_key(&participant.sid, &blob.key), &blob);
                     }
@@ -132,7 +140,12 @@ fn check_permission(state: &State, owner: &Requester) -> Result<(), NodeError> {
     Ok(())
 }
 
-fn check_limits(rows: &dyn View, owner: &ParticipantSid, blob: &DataBlob) -> Result<(), NodeError> {
+/// Returns the bytes that the participant's blobs have with this one.
+fn check_limits(
+    rows: &dyn View,
+    owner: &ParticipantSid,
+    blob: &DataBlob,
+) -> Result<usize, NodeError> {
     let mut others = blobs_of(rows, owner);
     others.retain(|other| other.key != blob.key);
     if others.len() >= DATA_BLOBS_MAX {
@@ -147,7 +160,7 @@ fn check_limits(rows: &dyn View, owner: &ParticipantSid, blob: &DataBlob) -> Res
         );
         return Err(NodeError::new(ErrorCode::RequestTooLarge, message));
     }
-    Ok(())
+    Ok(bytes)
 }
 
 /// Removes the blobs of a participant, and returns them.

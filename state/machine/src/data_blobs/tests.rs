@@ -5,6 +5,7 @@ use alloc::{boxed::Box, format, string::ToString as _, vec, vec::Vec};
 use proto::{
     error::ErrorCode,
     grant::Permission,
+    id::RoomName,
     room::{
         self, LeaveReason, Participant, RoomSettings,
         command::{Action, ParticipantAction},
@@ -12,7 +13,10 @@ use proto::{
     },
 };
 
-use super::{BLOBS, Command, DataBlobs, Requester, contents};
+use super::{
+    BLOBS, Command, DataBlobs, Requester, contents,
+    shares::{ALLOWANCE_BYTES, BY_MEETING, BY_OWNER, MEETING_SHARED_BYTES_MAX},
+};
 use crate::{
     rooms::{RoomTransactions, Rooms},
     tests::Replica,
@@ -143,4 +147,28 @@ fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
 
     replica.room("yard", Action::Close).unwrap();
     assert_eq!(fetch(&replica, &ada, "ada", "a"), Ok(vec![7]));
+}
+
+#[test]
+fn large_blobs_share_the_bytes_of_their_meeting_until_their_owners_leave() {
+    let mut replica = Replica::default();
+    let rooms = [0, 1].map(|number| RoomName::from("hall").breakout(number));
+    let largest = DATA_BLOB_BYTES_MAX - 1;
+    for number in 0..MEETING_SHARED_BYTES_MAX / (DATA_BLOB_BYTES_MAX - ALLOWANCE_BYTES) {
+        let guest = requester(rooms[number % 2].as_str(), &number.to_string());
+        replica.apply::<Rooms>(&join(&guest, Permission::default())).unwrap();
+        store(&mut replica, &guest, "a", largest).unwrap();
+    }
+    let ada = enter(&mut replica, "ada", Permission::default());
+    assert_eq!(store(&mut replica, &ada, "a", largest), Err(ErrorCode::RequestTooLarge));
+    assert_eq!(store(&mut replica, &ada, "a", ALLOWANCE_BYTES - 1), Ok(()));
+
+    for room in &rooms {
+        replica.room(room.as_str(), Action::Close).unwrap();
+    }
+    assert_eq!(store(&mut replica, &ada, "a", largest), Ok(()));
+    replica.room("hall", Action::Close).unwrap();
+    for table in [BY_MEETING, BY_OWNER] {
+        assert_eq!(table.list(&replica.rows, &[], 1), Vec::<usize>::new());
+    }
 }

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, format, vec, vec::Vec};
 
 use proto::{
     egress::{
-        AutoEgress, Command, EgressSpec, Reject, Selection,
+        AutoEgress, Command, Egress, EgressSpec, Reject, Selection,
         command::{Action, Start, StreamNaming},
         model::NAME_RESERVED_FOR,
         selection::is_recordable,
@@ -15,12 +15,8 @@ use proto::{
     store::View,
 };
 
-use super::{Egresses, change};
+use super::{Egresses, KEPT_OF_MEETING_MAX, change};
 use crate::{Table, Transaction, outbox};
-
-/// Most egresses of a room, ended ones included, up to which it starts more: any participant can
-/// cause them, and the cluster's table is shared.
-const KEPT_OF_ROOM_MAX: usize = 200;
 
 /// By room, with what the ids of its egresses begin with.
 const AUTOMATIC: Table<(EgressId, AutoEgress)> = Table::of::<Egresses>(0);
@@ -115,14 +111,10 @@ fn may_have_been_recorded(tx: &Transaction<'_>, room: &RoomName, person: &Select
 /// Starts the egress of the participant or track with this `sid`, or reports that it cannot.
 fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, spec: EgressSpec) {
     let id = EgressId::from(format!("{id}{sid}"));
-    let egresses = &tx.state().egresses;
-    if egresses.egress(&id).is_some() {
+    if tx.state().egresses.egress(&id).is_some() {
         return;
     }
-    // Half of the account's egresses are left to its other rooms.
-    let running = egresses.of_room(&auto.room).filter(|egress| egress.runs()).count();
-    let has_room = egresses.of_room(&auto.room).count() < KEPT_OF_ROOM_MAX
-        && u32::try_from(running).is_ok_and(|running| running < auto.quota.egresses.div_ceil(2));
+    let has_room = has_share_left(tx, auto);
 
     let start = Start {
         room: auto.room.clone(),
@@ -137,4 +129,18 @@ fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, 
         outbox::on_egress(tx, &event);
         tx.emit::<Egresses>(vec![event]);
     }
+}
+
+/// Any participant can cause these egresses, also in breakout rooms, to which a token takes its
+/// `roomConfig`. So half of the account's egresses are left to its other meetings.
+fn has_share_left(tx: &Transaction<'_>, auto: &AutoEgress) -> bool {
+    let egresses = &tx.state().egresses;
+    let kept: Vec<&Egress> = if tx.level >= Level::RELEASE_0_4 {
+        egresses.egresses().filter(|egress| egress.room.shares_meeting_with(&auto.room)).collect()
+    } else {
+        egresses.of_room(&auto.room).collect()
+    };
+    let running = kept.iter().filter(|egress| egress.runs()).count();
+    kept.len() < KEPT_OF_MEETING_MAX
+        && u32::try_from(running).is_ok_and(|running| running < auto.quota.egresses.div_ceil(2))
 }

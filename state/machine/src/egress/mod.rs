@@ -32,6 +32,9 @@ use crate::{
     snapshot::{self, EGRESS, EGRESS_HEAD},
 };
 
+/// Most egresses of a meeting, ended ones included, that its participants can cause. It is a
+/// fiftieth of the cluster's table.
+pub const KEPT_OF_MEETING_MAX: usize = 200;
 /// Egresses ended or forgotten in one tick at most.
 const EXPIRIES_MAX: usize = 64;
 

@@ -72,9 +72,9 @@ never_adds_data![blobs::Command, objects::Command, push::Command];
 
 impl Growth for board::Command {
     fn adds_data(&self) -> bool {
-        use board::Action::{Clear, Draw, Erase, RemovePage, SetPage, Update};
+        use board::Action::{Clear, Draw, Erase, RemovePage, SetPage, SetPageWithinShare, Update};
         match self.action {
-            SetPage(_) | Draw { .. } => true,
+            SetPage(_) | SetPageWithinShare(_) | Draw { .. } => true,
             Update(_) | RemovePage { .. } | Erase { .. } | Clear { .. } => false,
         }
     }

@@ -2,17 +2,21 @@
 
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 
-use proto::{id::RoomName, store::View, time::LogTime};
+use proto::{id::RoomName, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
 use super::{Ack, Entry, Event, Outbox, ReceiverId, Webhook};
 use crate::{Table, Transaction, key};
 
 /// The most that waits for one receiver and one room. A full room with three tracks a participant
-/// closes with 40 001 webhooks.
+/// closes with 40 001 webhooks. From [`Level::RELEASE_0_4`] on, a room and its breakout rooms share
+/// this much.
 pub const QUEUE_MAX: Backlog = Backlog { entries: 50_000, bytes: 32 << 20 };
 /// The most that waits for one receiver.
 pub const BACKLOG_MAX: Backlog = Backlog { entries: 200_000, bytes: 128 << 20 };
+/// A meeting with this many queues of breakout rooms has used up its share, so that counting it
+/// stays cheap.
+const BREAKOUT_QUEUES_MAX: usize = 1_024;
 
 /// Under the empty key.
 const HEAD: Table<Head> = Table::of::<Outbox>(0);
@@ -114,7 +118,7 @@ impl Receiver {
         });
         let dropped_before = dropped_before.saturating_add(queue.lost_at_back);
         let grown = queue.backlog.with(bytes, QUEUE_MAX).zip(self.backlog.with(bytes, BACKLOG_MAX));
-        if let Some(grown) = grown {
+        if let Some(grown) = grown.filter(|_| self.fits_into_meeting(tx, &room, bytes)) {
             if queue.backlog.entries == 0 {
                 tx.emit::<Outbox>(vec![Event::Queued(self.id, room.clone())]);
             }
@@ -131,6 +135,25 @@ impl Receiver {
         if queue.backlog.entries > 0 {
             QUEUES.put(tx, &queue_key, &queue);
         }
+    }
+
+    /// Whether the queues of a room's meeting have room for an entry of `bytes`.
+    fn fits_into_meeting(&self, tx: &Transaction<'_>, room: &RoomName, bytes: u64) -> bool {
+        // While the receiver keeps up, all its queues together are within one share.
+        if tx.level < Level::RELEASE_0_4 || self.backlog.with(bytes, QUEUE_MAX).is_some() {
+            return true;
+        }
+
+        let prefix =
+            [self.id.0.to_be_bytes().as_slice(), room.breakout_prefix().as_bytes()].concat();
+        let of_breakouts = QUEUES.list(tx, &prefix, BREAKOUT_QUEUES_MAX);
+        let of_main_room = QUEUES.get(tx, &queue_key(self.id, &room.main_room().into()));
+        let mut backlog = Backlog::default();
+        for queue in of_breakouts.iter().chain(&of_main_room) {
+            backlog.entries += queue.backlog.entries;
+            backlog.bytes += queue.backlog.bytes;
+        }
+        of_breakouts.len() < BREAKOUT_QUEUES_MAX && backlog.with(bytes, QUEUE_MAX).is_some()
     }
 
     /// Removes an entry, if it is still there.

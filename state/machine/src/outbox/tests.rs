@@ -253,6 +253,18 @@ fn bytes_are_bounded_for_a_room_and_for_a_receiver() {
 }
 
 #[test]
+fn a_room_and_its_breakout_rooms_share_one_limit() {
+    let mut replica = Replica { level: Level::RELEASE_0_4, ..Replica::with(&[A]) };
+    let half = usize::try_from(QUEUE_MAX.bytes / 2).unwrap() - 100;
+    replica.append("hall", 0..1, half);
+    for number in 0..2 {
+        replica.append(RoomName::from("hall").breakout(number).as_str(), 0..1, half);
+    }
+    replica.append("yard", 0..1, half);
+    assert_eq!((replica.dropped(), backlog(&replica.rows, A).entries), (1, 3));
+}
+
+#[test]
 fn old_entries_expire_and_an_idle_outbox_has_nothing_due() {
     let mut replica = Replica::with(&[A]);
     replica.apply::<Jobs>(&Jobs::claim(A.job(), NodeId(1), None));

@@ -5,6 +5,7 @@ mod data_tracks;
 mod forwards;
 mod limits;
 pub(crate) mod make;
+mod meetings;
 mod model;
 mod participants;
 mod publications;

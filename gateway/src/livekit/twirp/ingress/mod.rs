@@ -79,7 +79,7 @@ impl Rpc<'_> {
         };
         self.caller.require_ingress(Some(&guest.room))?;
         let update = Action::Update { guest: Box::new(guest) };
-        let changed = shared.change_ingress(before.id, update).await?;
+        let changed = shared.change_ingress(&self.caller, before.id, update).await?;
         self.show(&changed.ok_or(platform_http::Error::NotFound)?)
     }
 
@@ -98,7 +98,7 @@ impl Rpc<'_> {
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
         let shared = &self.api.shared;
         let ingress = shared.ingress(&self.caller, &request.ingress_id)?;
-        shared.change_ingress(ingress.id.clone(), Action::Delete).await?;
+        shared.change_ingress(&self.caller, ingress.id.clone(), Action::Delete).await?;
         self.show(&ingress)
     }
 

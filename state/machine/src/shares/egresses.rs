@@ -1,0 +1,100 @@
+//! The egresses that participants start.
+
+use alloc::{boxed::Box, format, vec::Vec};
+
+use proto::{
+    egress::{
+        Command, Egress,
+        command::{Action, Start},
+    },
+    error::{ErrorCode, NodeError},
+    id::EgressId,
+    level::Level,
+};
+
+use super::{ByUser, User, check_user};
+use crate::{
+    Domain, Transaction,
+    egress::{Egresses, KEPT_OF_MEETING_MAX},
+    makers::{EGRESS_MAKERS, EGRESSES_TAG},
+    snapshot,
+};
+
+/// Most egresses that one user has started, ended ones included: a tenth of the cluster's table.
+pub const KEPT_EGRESSES_OF_USER_MAX: usize = 1_000;
+
+/// Commands of [`Egresses`] within the shares of their meeting and their user. Their events are
+/// those of that domain.
+pub struct ParticipantEgresses;
+
+impl Domain for ParticipantEgresses {
+    const TAG: u8 = EGRESSES_TAG;
+    type Command = ByUser<Command>;
+    type Output = Option<Box<Egress>>;
+    type Reject = NodeError;
+    type Event = ();
+
+    fn level(by_user: &Self::Command) -> Level {
+        Egresses::level(&by_user.command).max(Level::RELEASE_0_4)
+    }
+
+    fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
+        let ByUser { user, command } = by_user;
+        let id = command.egress.clone();
+        let is_repeated = tx.state().egresses.egress(&id).is_some();
+        let start = match &command.action {
+            Action::Start(start) if !is_repeated => start,
+            _ => return Ok(Egresses::apply(tx, command)?),
+        };
+
+        check_user(&user)?;
+        check_shares(tx, &user, &command, start)?;
+        let started = Egresses::apply(tx, command)?;
+        EGRESS_MAKERS.record(tx, id.as_str(), &user);
+        Ok(started)
+    }
+
+    fn follow_egress(tx: &mut Transaction<'_>, egress: &Egress) {
+        if tx.state().egresses.egress(&egress.id).is_none() {
+            EGRESS_MAKERS.forget(tx, egress.id.as_str());
+        }
+    }
+}
+
+/// The start is tried on a copy, because it may replace an ended egress of the same stream.
+fn check_shares(
+    tx: &Transaction<'_>,
+    user: &User,
+    command: &Command,
+    start: &Start,
+) -> Result<(), NodeError> {
+    let state = tx.state();
+    let mut trial = state.egresses.clone();
+    trial.apply(snapshot::now(tx), &state.rooms, command)?;
+
+    let of_meeting = trial.egresses().filter(|egress| egress.room.shares_meeting_with(&start.room));
+    check_share("the meeting", &of_meeting.collect::<Vec<_>>(), KEPT_OF_MEETING_MAX, start)?;
+
+    let earlier = EGRESS_MAKERS.made_by(tx, user).into_iter().map(EgressId::from);
+    let of_user = earlier.chain([command.egress.clone()]).filter_map(|id| trial.egress(&id));
+    check_share("the user", &of_user.collect::<Vec<_>>(), KEPT_EGRESSES_OF_USER_MAX, start)
+}
+
+/// Checks the egresses that somebody would have after `start`.
+fn check_share(
+    holder: &str,
+    egresses: &[&Egress],
+    kept_max: usize,
+    start: &Start,
+) -> Result<(), NodeError> {
+    let running_max = start.quota.egresses.div_ceil(2);
+    let running = egresses.iter().filter(|egress| egress.runs() && egress.account == start.account);
+    let message = if running.count() > usize::try_from(running_max).unwrap_or(usize::MAX) {
+        format!("{holder} runs {running_max} egresses, which is half of the API key's limit")
+    } else if egresses.len() > kept_max {
+        format!("{holder} has {kept_max} egresses that run or ended within the last hour")
+    } else {
+        return Ok(());
+    };
+    Err(NodeError::new(ErrorCode::TooManyMixes, message))
+}

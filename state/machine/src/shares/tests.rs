@@ -1,0 +1,279 @@
+//! Tests of the shares that meetings and users have of egresses and ingresses.
+
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
+
+use proto::{
+    egress::{
+        self, AutoEgress, EgressSpec,
+        command::{Action as EgressAction, Quota, Start, StreamNaming},
+        model::NAME_RESERVED_FOR,
+    },
+    error::ErrorCode,
+    id::RoomName,
+    ingress::{
+        self, IngressParticipant, Input, METADATA_ALLOWANCE_BYTES, Reject, SHARED_BYTES_MAX,
+    },
+    level::Level,
+    room::{command::Action as RoomAction, model::METADATA_BYTES_MAX},
+    store::space,
+};
+
+use super::*;
+use crate::{
+    Domain,
+    doors::{self, Breakout, Doors},
+    egress::{Egresses, KEPT_OF_MEETING_MAX},
+    ingress::Ingresses,
+    tests::Replica,
+};
+
+const QUOTA: Quota = Quota { egresses: 4, minutes: 0 };
+const NO_EGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyMixes);
+const NO_INGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyIngresses);
+
+/// The breakout room of `hall`.
+const RED: &str = "hall~breakout-red";
+
+/// The rooms `yard` and `hall`, which has the breakout room [`RED`].
+fn school() -> Replica {
+    let mut replica = Replica::default();
+    for room in ["yard", "hall", RED] {
+        replica.open(room);
+    }
+    let breakouts = vec![Breakout { room: RED.into(), title: "Red".into() }];
+    change_door(&mut replica, "hall", doors::Action::OpenBreakouts(breakouts)).unwrap();
+    replica
+}
+
+fn change_door(replica: &mut Replica, room: &str, action: doors::Action) -> Result<(), ErrorCode> {
+    replica
+        .apply::<Doors>(&doors::Command { room: room.into(), action })
+        .map_err(|error| error.code)
+}
+
+fn submit<D, C>(replica: &mut Replica, identity: &str, command: C) -> Result<(), ErrorCode>
+where
+    D: Domain<Command = ByUser<C>, Reject = NodeError>,
+{
+    let user = User { api_key: "school".into(), identity: identity.into() };
+    replica.apply::<D>(&ByUser { user, command }).map(drop).map_err(|error| error.code)
+}
+
+fn has_rows<D: Domain>(replica: &Replica) -> bool {
+    replica.rows.iter().any(|(key, _)| key.starts_with(&[space::DOMAINS, D::TAG]))
+}
+
+fn start(replica: &mut Replica, identity: &str, room: &str, id: &str) -> Result<(), ErrorCode> {
+    let action = EgressAction::Start(Box::new(Start {
+        room: room.into(),
+        stream: StreamNaming::Exactly(id.into()),
+        account: "school".into(),
+        spec: EgressSpec::default(),
+        quota: QUOTA,
+    }));
+    let command = egress::Command { egress: id.into(), action };
+    submit::<ParticipantEgresses, _>(replica, identity, command)
+}
+
+fn stop(replica: &mut Replica, id: &str) {
+    let stop = egress::Command { egress: id.into(), action: EgressAction::Stop };
+    replica.apply::<Egresses>(&stop).unwrap();
+}
+
+fn guest(room: &str, id: &str, metadata_bytes: usize) -> Box<IngressParticipant> {
+    Box::new(IngressParticipant {
+        room: room.into(),
+        identity: id.into(),
+        name: String::new(),
+        metadata: "m".repeat(metadata_bytes),
+        label: String::new(),
+        enabled: true,
+    })
+}
+
+fn create(room: &str, id: &str, metadata_bytes: usize) -> ingress::Command {
+    let input = Input::Stream { name: "show".into() };
+    let action = ingress::Action::Create { input, guest: guest(room, id, metadata_bytes) };
+    ingress::Command { ingress: id.into(), action }
+}
+
+fn update(room: &str, id: &str, metadata_bytes: usize) -> ingress::Command {
+    let action = ingress::Action::Update { guest: guest(room, id, metadata_bytes) };
+    ingress::Command { ingress: id.into(), action }
+}
+
+fn ask(replica: &mut Replica, identity: &str, command: ingress::Command) -> Result<(), ErrorCode> {
+    submit::<ParticipantIngresses, _>(replica, identity, command)
+}
+
+fn ingress_ids(replica: &Replica) -> Vec<&str> {
+    replica.machine.state().ingresses.ingresses().map(|ingress| ingress.id.as_str()).collect()
+}
+
+#[test]
+fn a_meeting_runs_half_of_its_keys_egresses_whoever_starts_them() {
+    let mut replica = school();
+    start(&mut replica, "ada", "hall", "first").unwrap();
+    start(&mut replica, "ben", RED, "second").unwrap();
+    assert_eq!(start(&mut replica, "cleo", RED, "third"), NO_EGRESS);
+    start(&mut replica, "ben", RED, "second").expect("a repeated start takes nothing");
+    start(&mut replica, "cleo", "yard", "elsewhere").unwrap();
+
+    stop(&mut replica, "first");
+    start(&mut replica, "cleo", RED, "third").unwrap();
+}
+
+#[test]
+fn a_user_runs_half_of_a_keys_egresses_in_whichever_meetings() {
+    let mut replica = school();
+    start(&mut replica, "ada", "hall", "first").unwrap();
+    start(&mut replica, "ada", "yard", "second").unwrap();
+    assert_eq!(start(&mut replica, "ada", "yard", "third"), NO_EGRESS);
+    start(&mut replica, "ben", "yard", "third").unwrap();
+}
+
+#[test]
+fn ended_egresses_count_for_their_meeting_until_they_are_forgotten() {
+    let mut replica = school();
+    for number in 0..KEPT_OF_MEETING_MAX {
+        let id = format!("ended{number}");
+        start(&mut replica, "ada", ["hall", RED][number % 2], &id).unwrap();
+        stop(&mut replica, &id);
+    }
+    assert_eq!(start(&mut replica, "ben", RED, "further"), NO_EGRESS);
+
+    replica.at = replica.at + NAME_RESERVED_FOR * 2;
+    while replica.machine.state().egresses.egresses().next().is_some() {
+        assert_ne!(replica.tick(&[1]), 0);
+    }
+    assert!(!has_rows::<ParticipantEgresses>(&replica));
+}
+
+#[test]
+fn a_user_keeps_a_limited_number_of_ended_egresses() {
+    let mut replica = school();
+    for number in 0..KEPT_EGRESSES_OF_USER_MAX {
+        let room = format!("room{}", number / KEPT_OF_MEETING_MAX);
+        let id = format!("ended{number}");
+        replica.open(&room);
+        start(&mut replica, "ada", &room, &id).unwrap();
+        stop(&mut replica, &id);
+    }
+    assert_eq!(start(&mut replica, "ada", "yard", "further"), NO_EGRESS);
+    start(&mut replica, "ben", "yard", "further").unwrap();
+}
+
+#[test]
+fn automatic_egresses_count_for_their_meeting() {
+    let mut replica = school();
+    start(&mut replica, "ada", "hall", "first").unwrap();
+    start(&mut replica, "ben", "hall", "second").unwrap();
+
+    for (room, id, starts) in [(RED, "red", false), ("yard", "yard", true)] {
+        let action = EgressAction::Automate(Box::new(AutoEgress {
+            room: room.into(),
+            stream: id.into(),
+            account: "school".into(),
+            quota: QUOTA,
+            composite: Some(EgressSpec::default()),
+            participant: None,
+            track: None,
+        }));
+        let started = replica.apply::<Egresses>(&egress::Command { egress: id.into(), action });
+        assert_eq!(started.unwrap().is_some(), starts, "{room}");
+    }
+}
+
+#[test]
+fn the_rooms_of_a_meeting_share_its_number_of_ingresses() {
+    let mut replica = school();
+    for number in 0..MEETING_INGRESSES_MAX.count {
+        ask(&mut replica, "ada", create(["hall", RED][number % 2], &format!("{number}"), 0))
+            .unwrap();
+    }
+    assert_eq!(ask(&mut replica, "ben", create(RED, "further", 0)), NO_INGRESS);
+    ask(&mut replica, "ada", create("hall", "0", 0)).expect("a repeated request takes nothing");
+    ask(&mut replica, "ben", create("yard", "elsewhere", 0)).unwrap();
+    replica.apply::<Ingresses>(&create(RED, "further", 0)).expect("a back end has no share");
+}
+
+#[test]
+fn large_metadata_of_ingresses_keeps_out_only_other_large_metadata() {
+    let mut replica = school();
+    ask(&mut replica, "ada", create("hall", "first", METADATA_BYTES_MAX)).unwrap();
+    ask(&mut replica, "ada", create(RED, "second", METADATA_BYTES_MAX)).unwrap();
+    assert_eq!(ask(&mut replica, "ben", create(RED, "third", METADATA_BYTES_MAX)), NO_INGRESS);
+
+    ask(&mut replica, "ben", create(RED, "third", METADATA_ALLOWANCE_BYTES)).unwrap();
+    assert_eq!(ask(&mut replica, "ben", update(RED, "third", METADATA_BYTES_MAX)), NO_INGRESS);
+    ask(&mut replica, "ben", update(RED, "second", 0)).unwrap();
+    ask(&mut replica, "ben", update(RED, "third", METADATA_BYTES_MAX)).unwrap();
+}
+
+#[test]
+fn a_user_has_one_share_of_ingresses_for_all_meetings() {
+    let mut replica = school();
+    let large_count = USER_INGRESSES_MAX.shared_bytes / METADATA_BYTES_MAX;
+    for number in 0..USER_INGRESSES_MAX.count {
+        let name = format!("{number}");
+        let bytes = if number < large_count { METADATA_BYTES_MAX } else { 0 };
+        ask(&mut replica, "ada", create(&name, &name, bytes)).unwrap();
+    }
+    assert_eq!(ask(&mut replica, "ada", create("yard", "further", 0)), NO_INGRESS);
+    assert_eq!(ask(&mut replica, "ben", update("99", "99", METADATA_BYTES_MAX)), NO_INGRESS);
+    ask(&mut replica, "ben", create("yard", "further", METADATA_BYTES_MAX)).unwrap();
+}
+
+#[test]
+fn participants_leave_bytes_to_back_ends_and_those_do_not_fill_the_memory() {
+    let mut replica = school();
+    let shared_bytes = METADATA_BYTES_MAX - METADATA_ALLOWANCE_BYTES;
+    let large =
+        |number: usize| create(&format!("{number}"), &format!("{number}"), METADATA_BYTES_MAX);
+    let of_hosts =
+        (0..).take_while(|host| ask(&mut replica, &format!("{host}"), large(*host)).is_ok());
+    let of_hosts = of_hosts.count();
+    assert_eq!(of_hosts, PARTICIPANT_INGRESSES_MAX.shared_bytes / shared_bytes);
+
+    let all = SHARED_BYTES_MAX / shared_bytes;
+    for number in of_hosts..all {
+        replica.apply::<Ingresses>(&large(number)).unwrap();
+    }
+    assert_eq!(replica.apply::<Ingresses>(&large(all)).map(drop), Err(Reject::SharedBytesUsedUp));
+    replica.apply::<Ingresses>(&create("yard", "small", METADATA_ALLOWANCE_BYTES)).unwrap();
+    replica.apply_at::<Ingresses>(Level::STORE, &large(all)).unwrap();
+}
+
+#[test]
+fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
+    let ends: [fn(&mut Replica); 2] = [
+        |replica| change_door(replica, "hall", doors::Action::CloseBreakouts).unwrap(),
+        |replica| replica.room("hall", RoomAction::Close).unwrap(),
+    ];
+    for end in ends {
+        let mut replica = school();
+        ask(&mut replica, "ada", create("hall", "main", 0)).unwrap();
+        ask(&mut replica, "ada", create(RED, "host", 0)).unwrap();
+        replica.apply::<Ingresses>(&create(RED, "backend", 0)).unwrap();
+
+        end(&mut replica);
+        assert_eq!(ingress_ids(&replica), ["backend", "main"]);
+        assert_eq!(ask(&mut replica, "ada", create(RED, "late", 0)), Err(ErrorCode::RoomNotFound));
+
+        let delete = ingress::Command { ingress: "main".into(), action: ingress::Action::Delete };
+        replica.apply::<Ingresses>(&delete).unwrap();
+        assert!(!has_rows::<ParticipantIngresses>(&replica));
+    }
+}
+
+#[test]
+fn breakout_rooms_that_have_ended_get_few_doors_of_their_own() {
+    let mut replica = school();
+    let waiting_room = || doors::Action::Set { locked: None, waiting_room: Some(true) };
+    for number in 0..100 {
+        let ended = RoomName::from("hall").breakout(number);
+        change_door(&mut replica, ended.as_str(), waiting_room()).ok();
+    }
+    assert!(replica.machine.state().doors.count() <= 1 + doors::STRAY_DOORS_OF_MEETING_MAX);
+    change_door(&mut replica, "yard", waiting_room()).unwrap();
+}
