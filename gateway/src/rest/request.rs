@@ -6,7 +6,7 @@ use axum::{
 };
 use bytes::Bytes;
 use im_core::wire::pb;
-use im_server::rest::message::parse;
+use im_server::rest::message::{parse, parse_over};
 use platform_http::{
     ApiState, Caller, Error,
     rest::{RateLimit, admit_within, object, per_identity},
@@ -42,6 +42,14 @@ impl RestRequest {
     /// The body as a message of the schema. A wrong type or a misspelt field is refused by name.
     pub(super) fn body<T: pb::Json + DeserializeOwned>(&self) -> Result<T, Error> {
         parse(T::NAME, self.fields.clone())
+    }
+
+    /// The body as a change of `present`: absent fields stay.
+    pub(super) fn body_over<T: pb::Json + DeserializeOwned>(
+        &self,
+        present: &T,
+    ) -> Result<T, Error> {
+        parse_over(present, self.fields.clone())
     }
 }
 

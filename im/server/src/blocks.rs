@@ -1,11 +1,12 @@
-//! Blocks and contact rules for soft state, which does not pass the state machine: presence and
-//! typing.
+//! Blocks, contact rules and mutes for soft state, which does not pass the state machine: presence
+//! and typing.
 
 use std::collections::BTreeSet;
 
 use im_core::hub::Hub;
 use platform_http::Error;
 use proto::im::{Answer, ConversationId, Entity, Event, Query, QueryKind, UserId};
+use state_chat::ChatRows;
 
 use super::chat::Chat;
 
@@ -22,7 +23,7 @@ impl Chat {
         Ok(blockers)
     }
 
-    /// Passes a typing indicator on, unless its recipient takes no messages from the user.
+    /// Passes a typing indicator on, unless the user could not send a message there.
     pub(crate) async fn send_typing(
         &self,
         user: &UserId,
@@ -32,6 +33,18 @@ impl Chat {
         if let Some(peer) = conversation.pair().and_then(|pair| pair.other(user)) {
             let kind = QueryKind::MayMessage { user: user.clone(), peer: peer.clone() };
             if *self.query(Query { viewer: None, kind }).await? != Answer::MayMessage(true) {
+                return Ok(());
+            }
+        }
+        if let Some(group) = conversation.group().cloned() {
+            let typist = user.clone();
+            let now = self.shared.log.log_time();
+            if self
+                .shared
+                .log
+                .read(move |rows| ChatRows(rows).is_muted(&group, &typist, now))
+                .await?
+            {
                 return Ok(());
             }
         }

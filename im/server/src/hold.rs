@@ -86,9 +86,10 @@ impl Chat {
     /// As [`Self::start_command`], for a client's request. It returns without waiting for a review.
     pub(crate) async fn start_reviewed(
         &self,
-        command: Command,
+        mut command: Command,
         options: ReviewOptions,
     ) -> Result<Pending, Error> {
+        command.action = self.for_present_level(command.action).await?;
         if let Action::DeliveredMany(cursors) = &command.action
             && self.shared.log.level() < command.action.level()
         {

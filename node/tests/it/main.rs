@@ -19,4 +19,5 @@ mod rooms;
 mod simulation;
 mod sms;
 mod streams;
+mod updates;
 mod upkeep;

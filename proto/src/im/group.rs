@@ -5,7 +5,10 @@ use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::id::{ClientKey, Sequence, UserId};
+use super::{
+    id::{ClientKey, Sequence, UserId},
+    limit::{COMMUNITY_MEMBERS_MAX, MEMBERS_MAX},
+};
 use crate::time::LogTime;
 
 /// What kind of group it is; each is a bundle of policies.
@@ -23,6 +26,20 @@ pub enum GroupKind {
     Meeting,
     /// A community: as a meeting, but large, and counted.
     Community,
+}
+
+impl GroupKind {
+    /// The rules that a group begins with. Its `members_max` is the most there may be.
+    #[must_use]
+    pub const fn rules(self) -> GroupRules {
+        let (join, invite, members_max, open_history) = match self {
+            Self::Private => (JoinRule::Closed, InviteRule::Members, MEMBERS_MAX, false),
+            Self::Public => (JoinRule::Approval, InviteRule::Admins, MEMBERS_MAX, false),
+            Self::Meeting => (JoinRule::Free, InviteRule::Members, MEMBERS_MAX, true),
+            Self::Community => (JoinRule::Free, InviteRule::Members, COMMUNITY_MEMBERS_MAX, true),
+        };
+        GroupRules { join, invite, members_max, open_history, retention: None }
+    }
 }
 
 /// A member's standing. Ordered: who stands higher may act on who stands lower.

@@ -37,8 +37,9 @@ impl ChatCore {
     ///
     /// # Errors
     /// [`Error::Invalid`] for a frame that belongs to the connection, and [`Error::Full`].
-    pub fn request(&mut self, now: Now, body: Request) -> Result<RequestId, Error> {
+    pub fn request(&mut self, now: Now, mut body: Request) -> Result<RequestId, Error> {
         self.timer.now = now;
+        declare_presence(&mut body);
         if let Request::Connect(_) | Request::Batch(_) | Request::Ack(_) | Request::Renew(_) = body
         {
             return Err(Error::invalid("request", "the client sends this frame by itself"));
@@ -120,6 +121,16 @@ impl ChatCore {
 
     fn respond(&mut self, id: RequestId, result: Result<Response, Error>) {
         self.out.push(Output::Response { id, result: Box::new(result) });
+    }
+}
+
+/// Tells the server that this client sends the rules that are zero, so that absent ones stay.
+const fn declare_presence(request: &mut Request) {
+    if let Request::GroupCreate(pb::GroupCreate { has_presence, .. })
+    | Request::GroupRulesSet(pb::GroupRulesSet { has_presence, .. })
+    | Request::ContactRulesSet(pb::ContactRulesSet { has_presence, .. }) = request
+    {
+        *has_presence = true;
     }
 }
 

@@ -49,6 +49,14 @@ pub(crate) fn act(
         }
         AccountAction::SetRules { rules } => set_rules(tx, user, *rules),
         AccountAction::UpdateProfile(change) => profile::update(tx, user, change),
+        AccountAction::ChangeRules(change) => {
+            let rules = change.applied_to(existing(tx, user)?.rules);
+            set_rules(tx, user, rules)
+        }
+        AccountAction::UpdateProfileKeeping { change, kept } => {
+            let present = tx.read(&key::profile(user)).unwrap_or_default();
+            profile::update(tx, user, &change.completed(kept, &present))
+        }
         AccountAction::Login(login) => {
             asker.backend_only()?;
             session::login(tx, user, login)

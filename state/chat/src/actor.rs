@@ -1,6 +1,13 @@
 //! Actor verification: the caller of a command and the validity of its token.
 
-use proto::im::{Account, AccountState, Actor, Reject, UserId, id::SessionId};
+use proto::{
+    im::{
+        Account, AccountState, Action, Actor, Command, Reject, UserId,
+        command::{GroupAction, RelationAction},
+        id::SessionId,
+    },
+    level::Level,
+};
 
 use crate::tx::Tx;
 
@@ -10,40 +17,52 @@ pub(crate) struct VerifiedActor {
     user: Option<UserId>,
     /// It is the application's back end: what users may not do is allowed.
     pub(crate) backend: bool,
+    /// It may send to a group without being a member, as the bots of a back end do.
+    pub(crate) may_send_from_outside: bool,
 }
 
 impl VerifiedActor {
-    /// Verifies the actor.
-    pub(crate) fn new(tx: &Tx<'_>, actor: &Actor) -> Result<Self, Reject> {
-        match actor {
+    /// Verifies the actor of a command.
+    pub(crate) fn new(tx: &Tx<'_>, command: &Command) -> Result<Self, Reject> {
+        match &command.actor {
             Actor::User { user, session, epoch } => {
                 check_access(&active(tx, user)?, *session, *epoch)?;
-                Ok(Self { user: Some(user.clone()), backend: false })
+                Ok(Self { user: Some(user.clone()), backend: false, may_send_from_outside: false })
             }
-            Actor::Backend { user } => {
-                if let Some(user) = user {
-                    existing(tx, user)?;
-                }
-                Ok(Self { user: user.clone(), backend: true })
+            Actor::Backend { user: None } => Ok(Self::backend()),
+            Actor::Backend { user: Some(user) }
+                if tx.level < Level::RELEASE_0_4 || is_administration(&command.action) =>
+            {
+                Self::backend_for(tx, user)
             }
+            Actor::Backend { user: Some(user) } => Self::without_token(tx, user, true),
         }
     }
 
     /// Housekeeping.
     pub(crate) const fn backend() -> Self {
-        Self { user: None, backend: true }
+        Self { user: None, backend: true, may_send_from_outside: true }
     }
 
-    /// The back end, in the name of an account that exists.
+    /// The back end with all its rights, in the name of an account that exists.
     pub(crate) fn backend_for(tx: &Tx<'_>, user: &UserId) -> Result<Self, Reject> {
         existing(tx, user)?;
-        Ok(Self { user: Some(user.clone()), backend: true })
+        Ok(Self { user: Some(user.clone()), ..Self::backend() })
     }
 
-    /// Who scheduled a message, if the account is still active. The login may have ended.
-    pub(crate) fn scheduler(tx: &Tx<'_>, user: &UserId, backend: bool) -> Result<Self, Reject> {
+    /// A user for whom a back end acts, or whose scheduled message is due. The account must be
+    /// active, but needs no login.
+    pub(crate) fn without_token(
+        tx: &Tx<'_>,
+        user: &UserId,
+        by_backend: bool,
+    ) -> Result<Self, Reject> {
         active(tx, user)?;
-        Ok(Self { user: Some(user.clone()), backend })
+        Ok(Self {
+            user: Some(user.clone()),
+            backend: by_backend && tx.level < Level::RELEASE_0_4,
+            may_send_from_outside: by_backend,
+        })
     }
 
     /// The user who acts.
@@ -69,6 +88,26 @@ impl VerifiedActor {
             Err(Reject::NotPermitted)
         }
     }
+}
+
+/// Whether a back end keeps its own rights for an action, although it names a user.
+const fn is_administration(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Account { .. }
+            | Action::Relation { action: RelationAction::Befriend { .. }, .. }
+            | Action::Group {
+                action: GroupAction::JoinByLink { .. } | GroupAction::Import { .. },
+                ..
+            }
+            | Action::ImportAccounts { .. }
+            | Action::ImportFriends { .. }
+            | Action::ImportGroups { .. }
+            | Action::ImportMessages { .. }
+            | Action::Configure(_)
+            | Action::Expire { .. }
+            | Action::Live { .. }
+    )
 }
 
 /// Whether a token of this login and epoch is good for the account.

@@ -67,7 +67,9 @@
 //! stops counting as unread, and imports date memberships back, move read cursors and refuse ids
 //! that cannot be used again. From [`Level::STORE`] on, reactions that look the same are one, there
 //! are threads and scheduled messages, and the times are kept at which peers move cursors and
-//! change profiles. A raise rewrites no row, and queries do not depend on the level.
+//! change profiles. From [`Level::RELEASE_0_4`] on, a mute covers all words, and a back end that
+//! names a user has that user's limits. A raise rewrites no row, and queries do not depend on the
+//! level.
 //!
 //! # Rows
 //! Every key begins with `space::IM`, a table and its owner: an account or a conversation. `key`
@@ -76,7 +78,8 @@
 //!
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
 //! `group` and its modules; `message` sending; `import` history; `content` content validation;
-//! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings;
+//! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings; `mute` what
+//! a mute covers;
 //! `conversation` cursors and settings; `thread` replies; `thread_cursor` who has read and
 //! follows them; `scheduled` messages that are sent later;
 //! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
@@ -102,6 +105,7 @@ mod key;
 mod live_chat_lease;
 mod message;
 mod message_edit;
+mod mute;
 mod offline;
 mod people;
 mod profile;
@@ -184,7 +188,8 @@ pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
 }
 
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
-    let asker = VerifiedActor::new(tx, &command.actor)?;
+    let asker = VerifiedActor::new(tx, command)?;
+    mute::check(tx, &asker, &command.action)?;
     match &command.action {
         Action::Account { user, action } => account::act(tx, &asker, user, action),
         Action::ImportAccounts { accounts } => account::import(tx, &asker, accounts),

@@ -4,8 +4,8 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Account, Body, ClientKey, Content, ConversationId, Event, GroupKind, Head, Member, Message,
-        MessageOptions, Reject, Reply, Role, Sequence, UserConversation, UserId,
+        Account, Body, ClientKey, Content, ConversationId, Event, GroupId, GroupKind, Head, Member,
+        Message, MessageOptions, Reject, Reply, Role, Sequence, UserConversation, UserId,
         account::{AccountState, Allowed},
         command::Send,
         conversation::Entity,
@@ -22,6 +22,7 @@ use crate::{
     actor::VerifiedActor,
     check, content,
     expiry::{self, ExpiryTask},
+    group::is_banned,
     idempotency::{self, CompletedRequest},
     key,
     thread::OpenThread,
@@ -207,12 +208,30 @@ fn may_send_group(
     if asker.backend {
         return Ok((head, member));
     }
-    let member: Member = member.ok_or_else(|| Reject::NotMember { user: user.clone() })?;
-    check_not_muted(tx, &head, &member)?;
-    if options.mentions.all && member.role == Role::Member && !is_private_group(tx, conversation) {
+    let role = match (&member, conversation.group()) {
+        (Some(member), _) => {
+            check_not_muted(tx, &head, member)?;
+            member.role
+        }
+        (None, Some(group)) if asker.may_send_from_outside => {
+            check_outsider(tx, group, &head, user)?;
+            Role::Member
+        }
+        (None, _) => return Err(Reject::NotMember { user: user.clone() }),
+    };
+    if options.mentions.all && role == Role::Member && !is_private_group(tx, conversation) {
         return Err(Reject::NotPermitted);
     }
-    Ok((head, Some(member)))
+    Ok((head, member))
+}
+
+/// Refuses a sender from outside a group who could not write there as a new member either.
+fn check_outsider(tx: &Tx<'_>, group: &GroupId, head: &Head, user: &UserId) -> Result<(), Reject> {
+    if let Some(until) = is_banned(tx, group, user) {
+        return Err(Reject::Banned { user: user.clone(), until });
+    }
+    let muted_until = tx.read(&key::mute(group, user)).unwrap_or_default();
+    check_not_muted(tx, head, &Member { muted_until, ..Member::default() })
 }
 
 /// Refuses who is muted.

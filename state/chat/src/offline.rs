@@ -10,13 +10,14 @@ use proto::{
         limit::{CONVERSATIONS_MAX, REQUESTS_MAX},
     },
     store::{Direction, ScanControl, View, after_prefix},
+    time::LogTime,
 };
 use serde::de::DeserializeOwned;
 
 use crate::{
     ThreadCursor, Unread,
     key::{self, Key, Rest, table},
-    query, thread_cursor, tx,
+    mute, query, thread_cursor, tx,
 };
 
 /// Chat's rows. Its methods panic when a row is damaged.
@@ -143,6 +144,12 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn member(self, conversation: &ConversationId, user: &UserId) -> Option<Member> {
         tx::read(self.0, &key::member(conversation, user))
+    }
+
+    /// Whether a user may not write in a group at this time.
+    #[must_use]
+    pub fn is_muted(self, group: &GroupId, user: &UserId, now: LogTime) -> bool {
+        mute::muted_until(self.0, group, user, now).is_some()
     }
 
     /// A page of a conversation's members, in ascending order.

@@ -49,10 +49,12 @@ pub(crate) fn schedule(
         return Err(Reject::TooFarAhead);
     }
 
+    // A member's message must not outlast the membership, whoever scheduled it.
+    let is_outside = !tx.has(&key::member(&send.conversation, user));
     let scheduled = ScheduledMessage {
         send: send.clone(),
         at: at.max(tx.at),
-        by_backend: asker.backend,
+        by_backend: asker.backend || (asker.may_send_from_outside && is_outside),
         failure: None,
     };
     match tx.read(&key::scheduled(user, send.key)) {
@@ -80,7 +82,9 @@ fn check_destination(
         ConversationId::Group(group) if !tx.has(&key::head(conversation)) => {
             Err(Reject::GroupNotFound { group: group.clone() })
         }
-        ConversationId::Group(_) if asker.backend || tx.has(&key::member(conversation, user)) => {
+        ConversationId::Group(_)
+            if asker.may_send_from_outside || tx.has(&key::member(conversation, user)) =>
+        {
             Ok(())
         }
         ConversationId::Group(_) => Err(Reject::NotMember { user: user.clone() }),
@@ -108,7 +112,7 @@ pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> usize {
     // In a thread, each who is mentioned gets a cursor.
     let rows = ROWS_EACH + thread_cursor::ROWS_EACH * scheduled.send.options.mentions.users.len();
     let sent = tx.attempt(|tx| {
-        let sender = VerifiedActor::scheduler(tx, user, scheduled.by_backend)?;
+        let sender = VerifiedActor::without_token(tx, user, scheduled.by_backend)?;
         message::send(tx, &sender, &scheduled.send, Timing::Scheduled)
     });
     match sent {

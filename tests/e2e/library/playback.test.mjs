@@ -205,6 +205,8 @@ extended("cbcs of H.264, HEVC and AAC is byte for byte that of Shaka Packager", 
 scenario("keys come from a key server by SPEKE, one for each rendition if asked, and its systems are signalled", shared, async () => {
   const [{ id, clear }, server] = [await adaptive(), await keyServerProcess()];
   const keyServer = { url: server.url, resourceId: "talk-1" };
+  // The scheme of an earlier scenario would stay.
+  await library().ask("DELETE", `/v1/assets/${id}/encryption`);
   const refused = await library().send("PUT", `/v1/assets/${id}/encryption`, { systems: ["widevine"], keyServer: { ...keyServer, url: `${server.url}-not` } });
   assert.deepEqual([refused.body.code, /403/.test(refused.body.detail)], [8201, true]);
 

@@ -7,10 +7,12 @@ import type { Long, Profile } from "./wire.js";
 const ENOUGH = 20;
 const PAGES_MAX = 5;
 
-/** A group's invitation link. Both fields are absent if it has none. */
+/** A group's invitation link. All fields are absent if it has none. */
 export interface GroupLink {
   code?: string;
   expiresAt?: Long;
+  /** The user who made it; absent for a back end's link. */
+  maker?: string;
 }
 
 /** The group to which a link admits. */

@@ -319,7 +319,7 @@ async fn presence_typing_and_live_rooms_reach_others() {
     let users = vec!["ada".to_owned()];
     let watch = client_frame::Body::PresenceSubscribe(pb::PresenceSubscribe { users });
     assert!(matches!(bob.ask(2, watch).await, Body::Presences(_)));
-    let set = pb::PresenceSet { status: pb::Status::Busy.into(), text: "writing".to_owned() };
+    let set = pb::PresenceSet { status: pb::Status::Busy.into(), text: Some("writing".to_owned()) };
     let done = ada.ask(2, client_frame::Body::PresenceSet(set)).await;
     assert_eq!(done, Body::Done(pb::Done {}));
     let typing = pb::Typing { conversation: "g:team".to_owned(), typing: true };

@@ -106,6 +106,12 @@ impl Hub {
         Ok(())
     }
 
+    /// The status text that a local user has set.
+    #[must_use]
+    pub fn presence_text(&self, name: &UserId) -> String {
+        self.users.get(name).map(|user| user.setting.text.clone()).unwrap_or_default()
+    }
+
     pub(super) fn adopt(&mut self, now: Instant, name: &UserId, setting: PresenceSetting) {
         let Some(user) = self.users.get_mut(name) else { return };
         let presences = pb::Presences { presences: vec![setting.to_wire(name)] };

@@ -1,18 +1,23 @@
 //! Account and relationship requests and responses: conversion from and to the wire schema.
 
+use std::collections::BTreeMap;
+
 use platform_http::Error;
 use proto::im::{
     account::{
         Account, AccountState, Allowed, ContactRules, CustomField, DeviceInfo, FriendRule,
         Platform, Profile, Visibility,
     },
-    command::{AccountAction, Action, FriendGroupAction, ProfileChange, RelationAction},
+    command::{
+        AccountAction, Action, ContactRulesChange, FieldPart, FriendGroupAction, ProfileChange,
+        RelationAction,
+    },
     id::UserId,
     query::QueryKind,
     relation::{Friend, FriendGroups, FriendRequest, Relation},
 };
 
-use super::{ChatRequest, Read, RequestActor, known, text, time};
+use super::{ChatRequest, Read, RequestActor, known, known_if_given, text, time, unless_zero};
 use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn relation(body: Body, asker: &RequestActor<'_>) -> Read {
@@ -111,7 +116,7 @@ pub(super) fn account(body: Body, asker: &RequestActor<'_>) -> Read {
         Body::ProfileGet(get) => {
             ChatRequest::query(QueryKind::Profiles(text::users("users", &get.users)?))
         }
-        Body::ProfileSet(set) => own(AccountAction::UpdateProfile(Box::new(profile_change(set)?))),
+        Body::ProfileSet(set) => own(update_profile(set)?),
         Body::DeviceList(_) => ChatRequest::query(QueryKind::Devices(user)),
         Body::DeviceRemove(remove) => {
             own(AccountAction::Logout { session: text::session(&remove.session)? })
@@ -120,17 +125,42 @@ pub(super) fn account(body: Body, asker: &RequestActor<'_>) -> Read {
             ChatRequest::query(QueryKind::Account(user.clone())).about(user.to_string())
         }
         Body::ContactRulesSet(set) => {
-            let rules = read_rules(&set.rules.unwrap_or_default())?;
-            own(AccountAction::SetRules { rules })
+            own(AccountAction::ChangeRules(read_rules_change(&set.rules.unwrap_or_default())?))
         }
         _ => return Err(Error::Unsupported("this request")),
     })
 }
 
-pub(crate) fn profile_change(set: pb::ProfileSet) -> Result<ProfileChange, Error> {
+fn update_profile(set: pb::ProfileSet) -> Result<AccountAction, Error> {
+    let kept = kept_parts(&set);
+    let change = Box::new(profile_change(set)?);
+    Ok(if kept.is_empty() {
+        AccountAction::UpdateProfile(change)
+    } else {
+        AccountAction::UpdateProfileKeeping { change, kept }
+    })
+}
+
+/// The part that is absent, of each custom field that is set.
+fn kept_parts(set: &pb::ProfileSet) -> BTreeMap<String, FieldPart> {
+    let absent = |field: &pb::CustomField| match (&field.value, field.visibility) {
+        _ if is_removal(field) => None,
+        (None, _) => Some(FieldPart::Value),
+        (_, None) => Some(FieldPart::Visibility),
+        (Some(_), Some(_)) => None,
+    };
+    set.custom.iter().filter_map(|(key, field)| Some((key.clone(), absent(field)?))).collect()
+}
+
+/// An empty value removes a custom field, and so does an empty object.
+fn is_removal(field: &pb::CustomField) -> bool {
+    field.value.as_ref().map_or(field.visibility.is_none(), String::is_empty)
+}
+
+fn profile_change(set: pb::ProfileSet) -> Result<ProfileChange, Error> {
     let gender = set.gender.map(u8::try_from).transpose();
     let custom = set.custom.into_iter().map(|(key, field)| {
-        let set = (!field.value.is_empty()).then(|| read_field(field)).transpose()?;
+        let set = (!is_removal(&field)).then(|| read_field(field)).transpose()?;
         Ok::<_, Error>((key, set))
     });
     Ok(ProfileChange {
@@ -148,7 +178,8 @@ pub(crate) fn profile_change(set: pb::ProfileSet) -> Result<ProfileChange, Error
 /// # Errors
 /// A field is invalid; the error names it.
 pub fn profile(set: pb::ProfileSet) -> Result<Profile, Error> {
-    let change = profile_change(set)?;
+    let kept = kept_parts(&set);
+    let change = profile_change(set)?.completed(&kept, &Profile::default());
     let custom = change.custom.into_iter().filter_map(|(key, field)| Some((key, field?)));
     Ok(Profile {
         name: change.name.unwrap_or_default(),
@@ -163,12 +194,12 @@ pub fn profile(set: pb::ProfileSet) -> Result<Profile, Error> {
 
 fn read_field(field: pb::CustomField) -> Result<CustomField, Error> {
     // An unknown visibility may be stricter than any known one.
-    let visibility = match known("visibility", field.visibility)? {
+    let visibility = match known("visibility", field.visibility.unwrap_or_default())? {
         pb::Visibility::Public => Visibility::Public,
         pb::Visibility::Friends => Visibility::Friends,
         pb::Visibility::Private => Visibility::Private,
     };
-    Ok(CustomField { value: field.value, visibility })
+    Ok(CustomField { value: field.value.unwrap_or_default(), visibility })
 }
 
 /// A platform from its wire form.
@@ -196,26 +227,29 @@ const fn write_platform(platform: Platform) -> pb::Platform {
     }
 }
 
-/// Contact rules from their wire form.
+/// The contact rules of a new account: those that are given, and else the defaults.
 ///
 /// # Errors
 /// A field is invalid; the error names it.
 pub fn read_rules(rules: &pb::ContactRules) -> Result<ContactRules, Error> {
-    let allowed = |field, number| {
-        Ok::<_, Error>(match known(field, number)? {
-            pb::Allowed::Anyone => Allowed::Anyone,
-            pb::Allowed::Friends => Allowed::Friends,
-            pb::Allowed::Nobody => Allowed::Nobody,
-        })
+    Ok(read_rules_change(rules)?.applied_to(ContactRules::default()))
+}
+
+fn read_rules_change(rules: &pb::ContactRules) -> Result<ContactRulesChange, Error> {
+    let allowed = |allowed| match allowed {
+        pb::Allowed::Anyone => Allowed::Anyone,
+        pb::Allowed::Friends => Allowed::Friends,
+        pb::Allowed::Nobody => Allowed::Nobody,
     };
-    Ok(ContactRules {
-        friends: match known("friends", rules.friends)? {
+    Ok(ContactRulesChange {
+        friends: known_if_given("friends", rules.friends)?.map(|friends| match friends {
             pb::FriendRule::Approval => FriendRule::Approval,
             pb::FriendRule::Anyone => FriendRule::Anyone,
             pb::FriendRule::Nobody => FriendRule::Nobody,
-        },
-        messages: allowed("messages", rules.messages)?,
-        invitations: allowed("invitations", rules.invitations)?,
+        }),
+        messages: known_if_given("messages", rules.messages)?.map(allowed),
+        invitations: known_if_given("invitations", rules.invitations)?.map(allowed),
+        omits_zeros: false,
     })
 }
 
@@ -231,9 +265,9 @@ fn write_rules(rules: ContactRules) -> pb::ContactRules {
         FriendRule::Nobody => pb::FriendRule::Nobody,
     };
     pb::ContactRules {
-        friends: friends.into(),
-        messages: allowed(rules.messages).into(),
-        invitations: allowed(rules.invitations).into(),
+        friends: unless_zero(friends.into()),
+        messages: unless_zero(allowed(rules.messages).into()),
+        invitations: unless_zero(allowed(rules.invitations).into()),
     }
 }
 
@@ -253,14 +287,16 @@ pub fn write_account(user: &str, account: &Account) -> pb::Account {
 }
 
 pub(crate) fn write_profile(user: &str, profile: &Profile) -> pb::Profile {
-    let field = |field: &CustomField| pb::CustomField {
-        value: field.value.clone(),
-        visibility: match field.visibility {
+    let field = |field: &CustomField| {
+        let visibility = match field.visibility {
             Visibility::Public => pb::Visibility::Public,
             Visibility::Friends => pb::Visibility::Friends,
             Visibility::Private => pb::Visibility::Private,
+        };
+        pb::CustomField {
+            value: unless_zero(field.value.clone()),
+            visibility: unless_zero(visibility.into()),
         }
-        .into(),
     };
     pb::Profile {
         user: user.to_owned(),

@@ -3,7 +3,7 @@
 use platform_http::Error;
 use proto::{
     im::{
-        command::{Action, GroupAction, GroupChange, NewGroup},
+        command::{Action, GroupAction, GroupChange, GroupRulesChange, NewGroup},
         group::{
             Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
             Member, Role,
@@ -14,7 +14,10 @@ use proto::{
     time::LogTime,
 };
 
-use super::{ChatRequest, Read, RequestActor, content::name, known, output::millis, text, time};
+use super::{
+    ChatRequest, Read, RequestActor, content::name, known, known_if_given, output::millis, text,
+    time, unless_zero,
+};
 use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
@@ -44,7 +47,7 @@ fn on(group: &str, action: GroupAction) -> Read {
 }
 
 fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
-    let kind = known("kind", create.kind)?;
+    let kind = read_kind(known("kind", create.kind)?);
     let key = text::key_or(&create.key, asker.key)?;
     let group = if create.id.is_empty() {
         let minted = format!("{key}");
@@ -54,7 +57,7 @@ fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
     };
     let new = NewGroup {
         key,
-        kind: read_kind(kind),
+        kind,
         info: GroupInfo {
             name: create.name,
             avatar: create.avatar,
@@ -62,7 +65,7 @@ fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
             notice: Announcement::default(),
             custom: create.custom,
         },
-        rules: create.rules.as_ref().map(read_rules).transpose()?,
+        rules: create.rules.as_ref().map(|rules| read_first_rules(kind, rules)).transpose()?,
         members: text::users("members", &create.members)?,
     };
     let action = GroupAction::Create(Box::new(new));
@@ -83,8 +86,7 @@ fn change(body: Body, asker: &RequestActor<'_>) -> Read {
             on(&update.group, GroupAction::Update(Box::new(change)))
         }
         Body::GroupRulesSet(set) => {
-            let rules = set.rules.ok_or(Error::Malformed("rules are missing"))?;
-            on(&set.group, GroupAction::SetRules(Box::new(read_rules(&rules)?)))
+            on(&set.group, GroupAction::ChangeRules(Box::new(read_rules_set(&set)?)))
         }
         Body::GroupDismiss(dismiss) => on(&dismiss.group, GroupAction::Dismiss),
         Body::GroupTransfer(transfer) => {
@@ -218,26 +220,41 @@ pub(crate) const fn write_role(role: Role) -> pb::Role {
     }
 }
 
-/// A group's rules from their wire form.
+/// The rules of a new group: those that are given, and else those of its kind.
 ///
 /// # Errors
 /// A field is invalid; the error names it.
-pub fn read_rules(rules: &pb::GroupRules) -> Result<GroupRules, Error> {
+pub fn read_first_rules(kind: GroupKind, rules: &pb::GroupRules) -> Result<GroupRules, Error> {
+    Ok(read_rules(rules)?.applied_to(kind.rules()))
+}
+
+fn read_rules_set(set: &pb::GroupRulesSet) -> Result<GroupRulesChange, Error> {
+    let rules = set.rules.or_else(|| set.clear_retention.then(pb::GroupRules::default));
+    let change = read_rules(&rules.ok_or(Error::Malformed("rules are missing"))?)?;
+    match (set.clear_retention, change.retention) {
+        (false, _) => Ok(change),
+        (true, None) => Ok(GroupRulesChange { retention: Some(None), ..change }),
+        (true, Some(_)) => Err(Error::field("clearRetention", "the rules also give a retention")),
+    }
+}
+
+fn read_rules(rules: &pb::GroupRules) -> Result<GroupRulesChange, Error> {
     let retention = rules.retention_ms.map(|time| time::retention("retentionMs", time));
-    Ok(GroupRules {
-        join: match known("join", rules.join)? {
+    Ok(GroupRulesChange {
+        join: known_if_given("join", rules.join)?.map(|join| match join {
             pb::JoinRule::Free => JoinRule::Free,
             pb::JoinRule::Approval => JoinRule::Approval,
             pb::JoinRule::Closed => JoinRule::Closed,
-        },
-        invite: match known("invite", rules.invite)? {
+        }),
+        invite: known_if_given("invite", rules.invite)?.map(|invite| match invite {
             pb::InviteRule::Members => InviteRule::Members,
             pb::InviteRule::Admins => InviteRule::Admins,
             pb::InviteRule::Nobody => InviteRule::Nobody,
-        },
+        }),
         members_max: rules.members_max,
         open_history: rules.open_history,
-        retention: retention.transpose()?,
+        retention: retention.transpose()?.map(Some),
+        omits_zeros: false,
     })
 }
 
@@ -253,10 +270,10 @@ fn write_rules(rules: &GroupRules) -> pb::GroupRules {
         InviteRule::Nobody => pb::InviteRule::Nobody,
     };
     pb::GroupRules {
-        join: join.into(),
-        invite: invite.into(),
-        members_max: rules.members_max,
-        open_history: rules.open_history,
+        join: unless_zero(join.into()),
+        invite: unless_zero(invite.into()),
+        members_max: unless_zero(rules.members_max),
+        open_history: unless_zero(rules.open_history),
         retention_ms: rules.retention.map(millis),
     }
 }

@@ -3,6 +3,7 @@
 //! Pure and shared by the WebSocket and the REST API. Random values and hashes are arguments.
 
 mod accounts;
+mod binary;
 mod content;
 mod group;
 pub mod output;
@@ -13,8 +14,9 @@ mod threads;
 pub mod time;
 
 pub use accounts::{profile, read_platform, read_rules, write_account};
+pub use binary::read as read_binary;
 pub use content::{read as read_content, read_options};
-pub use group::{read_kind, read_role, read_rules as read_group_rules, write_plain};
+pub use group::{read_first_rules as read_group_rules, read_kind, read_role, write_plain};
 pub use parse::read;
 use platform_http::Error;
 use proto::im::{
@@ -66,6 +68,19 @@ impl ChatRequest {
 /// than what was requested.
 pub(crate) fn known<E: TryFrom<i32>>(field: &str, number: i32) -> Result<E, Error> {
     E::try_from(number).map_err(|_| Error::field(field, format!("{number} is not known here")))
+}
+
+/// As [`known`], for a field that may be absent.
+pub(crate) fn known_if_given<E: TryFrom<i32>>(
+    field: &str,
+    number: Option<i32>,
+) -> Result<Option<E>, Error> {
+    number.map(|number| known(field, number)).transpose()
+}
+
+/// A response leaves out what is zero, as it did before its fields could be absent.
+pub(crate) fn unless_zero<T: Default + PartialEq>(value: T) -> Option<T> {
+    (value != T::default()).then_some(value)
 }
 
 /// What reading a request gives.

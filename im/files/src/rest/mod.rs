@@ -60,5 +60,5 @@ fn file_id(text: &str) -> Result<FileId, Error> {
 
 /// Whether a caller may write to a file, delete it, and see who holds it.
 fn is_in_charge(caller: &ChatCaller, file: &File) -> bool {
-    caller.is_backend() || (caller.user.is_some() && caller.user == file.owner)
+    if caller.user.is_some() { caller.user == file.owner } else { caller.is_backend() }
 }

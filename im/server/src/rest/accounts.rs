@@ -420,8 +420,8 @@ async fn try_presence(chat: &Chat, request: Request) -> Result<Bytes, Error> {
     if users.len() > proto::im::limit::PAGE_MAX {
         return Err(Error::TooMany { what: "users", limit: proto::im::limit::PAGE_MAX });
     }
-    let blockers = match caller.token() {
-        Some(viewer) => chat.blockers(&viewer.user, &users).await?,
+    let blockers = match &caller.user {
+        Some(viewer) => chat.blockers(viewer, &users).await?,
         None => BTreeSet::new(),
     };
     encode(&chat.hub(|hub| hub.presences(&users, &blockers)))

@@ -102,8 +102,10 @@ async fn accept(
     let user = acting_user(&request.caller)?;
     let group = group_of(&chat, code).await?;
 
-    // A back end's join needs no approval. Bans, limits and the review of joins still apply.
-    let join = GroupAction::Join { message: String::new() };
+    // Bans, limits and the review of joins still apply.
+    let id = group.clone();
+    let maker = chat.shared.log.read(move |rows| links::maker(rows, &id)).await?;
+    let join = GroupAction::JoinByLink { maker };
     let command = im::Command {
         actor: Chat::by_backend(Some(user.clone())),
         action: im::Action::Group { group: group.clone(), action: join },
@@ -112,18 +114,13 @@ async fn accept(
     describe(&chat, group, user).await
 }
 
-/// The user whose rights apply; none for a back end.
-fn inviter(caller: &ChatCaller) -> Option<UserId> {
-    caller.token().map(|token| token.user.clone())
-}
-
 async fn replace(
     chat: &Chat,
     group: GroupId,
     caller: &ChatCaller,
     code: Option<String>,
 ) -> Result<Json<pb::GroupLink>, Error> {
-    let command = links::Command { group: group.clone(), by: inviter(caller), code };
+    let command = links::Command { group: group.clone(), by: caller.user.clone(), code };
     chat.shared.submit::<ChatInvitations>(&Command::Link(command)).await?;
     link_of(chat, group, caller).await
 }
@@ -133,11 +130,17 @@ async fn link_of(
     group: GroupId,
     caller: &ChatCaller,
 ) -> Result<Json<pb::GroupLink>, Error> {
-    let viewer = inviter(caller);
+    let viewer = caller.user.clone();
     let now = chat.shared.log.log_time();
-    let link =
-        read(chat, move |rows| links::of_group(rows, &group, viewer.as_ref(), now)).await??;
-    let link = link.map(|link| pb::GroupLink { code: link.code, expires_at: link.expires_at.0 });
+    let (link, maker) = read(chat, move |rows| {
+        (links::of_group(rows, &group, viewer.as_ref(), now), links::maker(rows, &group))
+    })
+    .await?;
+    let link = link?.map(|link| pb::GroupLink {
+        code: link.code,
+        expires_at: link.expires_at.0,
+        maker: maker.map(|maker| maker.to_string()).unwrap_or_default(),
+    });
     Ok(Json(link.unwrap_or_default()))
 }
 

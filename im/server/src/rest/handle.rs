@@ -40,6 +40,9 @@ use super::{
 };
 use crate::{Chat, rest::message::read, review::ReviewOptions};
 
+const USER_MISSING: Error =
+    Error::Malformed("a back end must name the acting user with the parameter as");
+
 pub(super) fn method(route: &'static Route) -> MethodRouter<Chat> {
     let handler = move |State(chat): State<Chat>, PathParameters(path), request: Request| async move {
         respond(Box::pin(serve(&chat, route, path, request)).await)
@@ -232,7 +235,7 @@ async fn serve(
     let query = parts.uri.query();
     let caller = caller(chat, &parts).await?;
     if caller.user.is_none() && route.acting == Acting::User {
-        return Err(Error::Malformed("a back end must name the acting user with the parameter as"));
+        return Err(USER_MISSING);
     }
     let now = Instant::now();
     let acting = caller.user.as_ref().map_or("", |user| user.as_str());
@@ -350,6 +353,11 @@ async fn ask(
     };
     let mut body = body;
     let send = match &mut body {
+        pb::client_frame::Body::ProfileGet(get)
+            if get.users.is_empty() && caller.user.is_none() =>
+        {
+            return Err(USER_MISSING);
+        }
         pb::client_frame::Body::Send(send) => Some(send),
         pb::client_frame::Body::Schedule(schedule) => schedule.send.as_mut(),
         _ => None,
@@ -359,7 +367,7 @@ async fn ask(
     }
     let asked = requests::read(body, &RequestActor { user: &user, key })?;
     let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
-    let viewer = if caller.is_backend() { None } else { Some(user) };
+    let viewer = caller.user.clone();
     let level = chat.shared.log.level();
     let response = match (action, ask) {
         (None, None) => None,

@@ -214,7 +214,11 @@ fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
             key: ClientKey::default(),
             kind,
             info,
-            rules: one.rules.as_ref().map(requests::read_group_rules).transpose()?,
+            rules: one
+                .rules
+                .as_ref()
+                .map(|rules| requests::read_group_rules(kind, rules))
+                .transpose()?,
             members: members.collect::<Result<_, _>>()?,
         },
         created_at: time::past("createdAt", one.created_at, now)?,

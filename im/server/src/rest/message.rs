@@ -1,7 +1,10 @@
 //! Request bodies as messages of the schema.
 
 use axum::{extract::Request, http::request::Parts};
-use im_core::wire::normalise::{self, Transport};
+use im_core::wire::{
+    normalise::{self, Transport},
+    pb,
+};
 use platform_http::{Error, rest::object};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -36,4 +39,21 @@ pub(super) fn read<T: DeserializeOwned>(
 /// A field has the wrong type, or looks misspelt.
 pub fn parse<T: DeserializeOwned>(name: &str, fields: Map<String, Value>) -> Result<T, Error> {
     normalise::read(name, fields, Transport::Rest).map_err(Error::Field)
+}
+
+/// A message of the schema that changes `present`: a field that is absent or null stays.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_over<T: pb::Json + DeserializeOwned>(
+    present: &T,
+    mut fields: Map<String, Value>,
+) -> Result<T, Error> {
+    // First alone, because a misspelt key is noticed only while its field is absent.
+    normalise::normalise_fields(T::NAME, &mut fields, Transport::Rest).map_err(Error::Field)?;
+
+    let present = present.to_bytes().and_then(|json| serde_json::from_slice(&json));
+    let mut whole: Map<String, Value> = present.map_err(|_| Error::Internal)?;
+    whole.extend(fields);
+    normalise::typed(whole).map_err(Error::Field)
 }

@@ -79,7 +79,7 @@ pub const ROUTES: &[Route] = &[
     // Users.
     get("/v1/account", "accountGet", "AccountGet", "Account"),
     done("PUT", "/v1/account/rules", "contactRulesSet", "ContactRulesSet"),
-    get("/v1/profiles", "profileGet", "ProfileGet", "Profiles"),
+    get("/v1/profiles", "profileGet", "ProfileGet", "Profiles").anybody(),
     done("PATCH", "/v1/profile", "profileSet", "ProfileSet"),
     get("/v1/devices", "deviceList", "DeviceList", "Devices"),
     done("DELETE", "/v1/sessions/{session}", "deviceRemove", "DeviceRemove"),
@@ -166,7 +166,8 @@ pub const ROUTES: &[Route] = &[
     get("/v1/conversations/{conversation}/messages", "pull", "Pull", "Messages").anybody(),
     route("POST", "/v1/conversations/{conversation}/messages", "send", "Send", "Sent"),
     done("POST", "/v1/conversations/{conversation}/messages/hide", "hideMessages", "HideMessages"),
-    route("PUT", "/v1/conversations/{conversation}/messages/{seq}", "edit", "Edit", "Revised"),
+    route("PUT", "/v1/conversations/{conversation}/messages/{seq}", "edit", "Edit", "Revised")
+        .anybody(),
     route(
         "POST",
         "/v1/conversations/{conversation}/messages/{seq}/withdraw",

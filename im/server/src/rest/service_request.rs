@@ -6,7 +6,7 @@ use axum::{
     extract::{FromRef, FromRequest, FromRequestParts, Request},
     http::request::Parts,
 };
-use im_core::wire::pb;
+use im_core::wire::{normalise, pb};
 use platform_http::{
     Error, client_address,
     rest::{idempotency_key, object, query_of},
@@ -15,7 +15,10 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::handle::{ChatCaller, caller};
-use crate::{Chat, rest::message::parse};
+use crate::{
+    Chat,
+    rest::message::{parse, parse_over},
+};
 
 /// A JSON request without a token. The handler limits its rate.
 pub struct OpenRestRequest {
@@ -65,6 +68,32 @@ impl ChatRestRequest {
     /// A wrong type or a misspelt field is refused by name.
     pub fn body<T: pb::Json + DeserializeOwned>(&self) -> Result<T, Error> {
         parse(T::NAME, self.fields.clone())
+    }
+
+    /// The body as a change of `present`: absent fields stay.
+    ///
+    /// # Errors
+    /// As [`Self::body`].
+    pub fn body_over<T: pb::Json + DeserializeOwned>(&self, present: &T) -> Result<T, Error> {
+        parse_over(present, self.fields.clone())
+    }
+
+    /// The object in a field of the body, as a change of `present`. `None` if it is absent or
+    /// empty.
+    ///
+    /// # Errors
+    /// As [`Self::body`].
+    pub fn object_over<T: pb::Json + DeserializeOwned>(
+        &self,
+        (message, field): (&str, &str),
+        present: &T,
+    ) -> Result<Option<T>, Error> {
+        let mut fields = self.fields.clone();
+        normalise::rename(message, &mut fields);
+        match fields.remove(field) {
+            Some(Value::Object(given)) if !given.is_empty() => parse_over(present, given).map(Some),
+            _ => Ok(None),
+        }
     }
 
     /// The query parameters that are `known`.

@@ -66,19 +66,28 @@ impl Kind {
     }
 
     pub(crate) const fn of(action: &Action) -> Option<Self> {
-        use GroupAction::{Create, Invite, Join, Update, UpdateMember};
+        use GroupAction::{Create, Invite, Join, JoinByLink, Update, UpdateMember};
         use RelationAction::{Accept, Refuse, Request};
         Some(match action {
             Action::Send(_) | Action::Schedule { .. } => Self::Message,
             Action::Message { action: MessageAction::Edit { .. }, .. } => Self::Edit,
             Action::Group {
-                action: Create(_) | Update(_) | Invite { .. } | Join { .. } | UpdateMember { .. },
+                action:
+                    Create(_)
+                    | Update(_)
+                    | Invite { .. }
+                    | Join { .. }
+                    | JoinByLink { .. }
+                    | UpdateMember { .. },
                 ..
             } => Self::Group,
             Action::Relation { action: Request { .. } | Accept { .. } | Refuse, .. } => {
                 Self::Friend
             }
-            Action::Account { action: AccountAction::UpdateProfile(_), .. } => Self::Account,
+            Action::Account {
+                action: AccountAction::UpdateProfile(_) | AccountAction::UpdateProfileKeeping { .. },
+                ..
+            } => Self::Account,
             _ => return None,
         })
     }

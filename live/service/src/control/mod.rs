@@ -90,6 +90,30 @@ impl StreamControl {
         self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
 
+    /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already.
+    ///
+    /// # Errors
+    /// As [`Self::ban`].
+    pub async fn ban_or_amend(
+        &self,
+        target: Target,
+        until: Option<LogTime>,
+        reason: Option<String>,
+    ) -> Result<Ban, NodeError> {
+        let present = self.find(target.clone()).await?;
+        let Some(present) = present.filter(|ban| ban.until > self.log.log_time()) else {
+            return self.ban(target, until, reason.unwrap_or_default()).await;
+        };
+
+        let reason = reason.unwrap_or(present.reason);
+        if until.is_some() {
+            return self.ban(target, until, reason).await;
+        }
+        // The stored end is in log time already.
+        let command = Command::Ban { target, until: present.until, reason };
+        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
     /// Bans a stream for seven days, for what a review has found.
     ///
     /// # Errors

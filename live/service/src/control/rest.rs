@@ -130,7 +130,7 @@ async fn ban<const IS_FOR_VIEWER: bool>(
 ) -> Result<Json<StreamBan>, Error> {
     let target = request.target(stream, IS_FOR_VIEWER)?;
     let (until, reason) = request.terms()?;
-    Ok(Json(control.ban(target, until, reason).await?.into()))
+    Ok(Json(control.ban_or_amend(target, until, reason).await?.into()))
 }
 
 async fn show<const IS_FOR_VIEWER: bool>(
@@ -227,9 +227,9 @@ impl ControlRequest {
     }
 
     /// The end and the reason of a ban.
-    fn terms(self) -> Result<(Option<LogTime>, String), Error> {
+    fn terms(self) -> Result<(Option<LogTime>, Option<String>), Error> {
         let mut until = None;
-        let mut reason = String::new();
+        let mut reason = None;
         for (name, value) in self.fields {
             match (name.as_str(), value) {
                 ("until" | "reason", Value::Null) => {}
@@ -238,7 +238,7 @@ impl ControlRequest {
                     let wrong = || Error::field("until", "must be milliseconds since 1970");
                     until = Some(LogTime(ms.filter(|ms| *ms <= UNTIL_MAX).ok_or_else(wrong)?));
                 }
-                ("reason", Value::String(text)) => reason = text,
+                ("reason", Value::String(text)) => reason = Some(text),
                 ("reason", _) => return Err(Error::field("reason", "must be a text")),
                 _ => return Err(unknown(&name, "there is no such field beside until and reason")),
             }

@@ -43,10 +43,15 @@ async fn set(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     authorize(&failovers, &request)?;
-    let settings: FailoverSettings = request.body()?;
+    let present = failovers.spec(&stream).await?;
+    let settings: FailoverSettings = request.body_over(&present.settings)?;
     // A slate shows a file of the library to the stream's viewers.
-    let scope = settings.slate.as_ref().map(|_| request.caller.require(Right::Read)).transpose()?;
-    Ok(json(&failovers.set(&stream, scope.cloned().unwrap_or_default(), settings).await?))
+    let scope = if settings.slate.is_some() && request.has_field("slate") {
+        request.caller.require(Right::Read)?.clone()
+    } else {
+        present.scope
+    };
+    Ok(json(&failovers.set(&stream, scope, settings).await?))
 }
 
 async fn read(

@@ -85,6 +85,16 @@ impl Failovers {
         self.find(stream)
     }
 
+    /// What is stored of a stream's failover, or the defaults if it has none.
+    pub(super) async fn spec(&self, stream: &str) -> Result<Spec, Error> {
+        self.catch_up().await?;
+        let state = self.context.log.state();
+        match state.jobs.get(&JobId::of::<FailoverJob>(stream)) {
+            Some(job) => Spec::of(job).ok_or(Error::Internal),
+            None => Ok(Spec { scope: Scope::default(), settings: FailoverSettings::default() }),
+        }
+    }
+
     pub(super) async fn read(&self, stream: &str) -> Result<Failover, Error> {
         self.catch_up().await?;
         self.find(stream)

@@ -123,8 +123,7 @@ fn a_back_end_sends_a_message_once_for_one_key_and_reads_the_history_in_both_dir
             post(&format!("line {line}"), &format!("k{line}")).ok().await;
             said.push(format!("line {line}").into());
         }
-        let history =
-            all_pages(&backend, &format!("{path}?as=bob&from="), "1", "messages", 10).await;
+        let history = all_pages(&backend, &format!("{path}?from="), "1", "messages", 10).await;
         assert_eq!(column(&history, "seq"), counting_to(said.len()));
         assert_eq!(texts(&history), json!(said));
         let newest = backend.get(&format!("{path}?as=bob&down=true&limit=3")).ok().await;

@@ -38,3 +38,21 @@ fn a_link_admits_without_approval_on_any_node_but_not_the_banned_and_not_once_it
         assert_eq!(refusal(accept(&outsider, &link)).await, "NotFound");
     });
 }
+
+#[test]
+fn a_link_names_its_maker_and_does_not_return_with_a_maker_who_left() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, bob, cleo, dan] = node.enroll(["ada", "bob", "cleo", "dan"]).await;
+        ada.post("/v1/groups", json!({ "id": "class", "members": ["bob"] })).ok().await;
+        let link = bob.post(LINK, Value::Null).ok().await;
+        assert_eq!(ada.get(LINK).ok().await["maker"], "bob");
+
+        accept(&cleo, &link).ok().await;
+        assert_eq!(cleo.get("/v1/groups/class").ok().await["member"]["inviter"], "bob");
+
+        bob.post("/v1/groups/class/leave", json!({})).ok().await;
+        ada.post("/v1/groups/class/members", json!({ "users": ["bob"] })).ok().await;
+        assert_eq!(refusal(accept(&dan, &link)).await, "NotFound");
+    });
+}

@@ -1,5 +1,6 @@
 //! Chat: what users and back ends may do, by the socket and by REST.
 
+mod acting_as;
 mod backend;
 mod bad_input;
 mod calls;
@@ -9,10 +10,12 @@ mod invitations;
 mod limits;
 mod live;
 mod logins;
+mod mutes;
 mod outsiders;
 mod people;
 mod private;
 mod reports;
+mod rules;
 mod scheduled;
 mod search;
 pub(crate) mod support;

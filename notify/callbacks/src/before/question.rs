@@ -65,7 +65,7 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
             RelationAction::Accept { .. } => json!({ "action": "accept", "peer": peer }),
             _ => json!({ "action": "refuse", "peer": peer }),
         },
-        Action::Account { user, action: AccountAction::UpdateProfile(change) } => {
+        Action::Account { user, action: AccountAction::UpdateProfile(change) | AccountAction::UpdateProfileKeeping { change, .. } } => {
             let ProfileChange { name, avatar, about, custom, .. } = &**change;
             let custom = custom.iter().map(|(key, field)| (key, field.as_ref().map(|field| &field.value)));
             json!({
@@ -92,6 +92,7 @@ fn of_group(action: &GroupAction) -> Value {
         }),
         GroupAction::Invite { users } => json!({ "action": "invite", "users": users }),
         GroupAction::Join { message } => json!({ "action": "join", "text": message }),
+        GroupAction::JoinByLink { .. } => json!({ "action": "join", "text": "" }),
         GroupAction::UpdateMember { user, card, custom } => {
             json!({ "action": "update_member", "member": user, "name": card, "custom": custom })
         }

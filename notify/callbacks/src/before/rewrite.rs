@@ -84,7 +84,12 @@ fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Resul
         Action::Relation { action: RelationAction::Request { message, .. }, .. } => {
             replace(message, &mut changes.text);
         }
-        Action::Account { action: AccountAction::UpdateProfile(change), .. } => {
+        Action::Account {
+            action:
+                AccountAction::UpdateProfile(change)
+                | AccountAction::UpdateProfileKeeping { change, .. },
+            ..
+        } => {
             replace(&mut change.name, &mut changes.name);
             replace(&mut change.avatar, &mut changes.avatar);
             replace(&mut change.about, &mut changes.about);
@@ -110,6 +115,8 @@ fn group(action: &mut GroupAction, changes: &mut Changes) {
         }
         GroupAction::Invite { users } => keep_only(users, changes),
         GroupAction::Join { message } => replace(message, &mut changes.text),
+        // Nobody reads the text of a join that needs no approval.
+        GroupAction::JoinByLink { .. } => changes.text = None,
         GroupAction::UpdateMember { card, .. } => replace(card, &mut changes.name),
         _ => {}
     }

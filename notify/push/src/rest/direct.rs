@@ -57,8 +57,9 @@ pub(super) async fn call(
     if caller == user {
         return Err(Error::field("user", "this is the caller"));
     }
-    let (callee, judged) = (user.clone(), limited(&request.caller));
-    if !read(&worker.service, move |rows| has_targets(rows, &callee, judged.as_ref())).await?? {
+    let callee = user.clone();
+    let judged = caller.clone();
+    if !read(&worker.service, move |rows| has_targets(rows, &callee, &judged)).await?? {
         return Ok(Json(pb::PushCallSent::default()));
     }
     let purpose = Purpose::Call(Call { caller, id, is_video: video, data, is_cancelled: cancel });
@@ -67,22 +68,18 @@ pub(super) async fn call(
     Ok(Json(pb::PushCallSent { devices: accepted.map(|_| 1).sum() }))
 }
 
-/// The user to whom rate limits and contact rules apply; none for a back end.
+/// The user to whom rate limits apply; none for a back end.
 fn limited(caller: &ChatCaller) -> Option<UserId> {
     caller.token().map(|token| token.user.clone())
 }
 
 /// Whether a callee has targets, if it may be called.
-fn has_targets(
-    rows: &dyn View,
-    callee: &UserId,
-    caller: Option<&UserId>,
-) -> Result<bool, NodeError> {
+fn has_targets(rows: &dyn View, callee: &UserId, caller: &UserId) -> Result<bool, NodeError> {
     let chat = ChatRows(rows);
     if chat.account(callee).is_none_or(|account| account.state == AccountState::Deleted) {
         return Err(ErrorCode::AccountNotFound.into());
     }
-    if caller.is_some_and(|caller| !chat.takes_messages(callee, caller)) {
+    if !chat.takes_messages(callee, caller) {
         return Err(ErrorCode::ContactRefused.into());
     }
     Ok(!push::targets(rows, callee).is_empty())

@@ -28,7 +28,17 @@ pub(super) async fn change(
     State(service): State<Service>,
     request: ChatRestRequest,
 ) -> Result<Json<pb::PushSettings>, Error> {
-    let (user, change) = (acting_user(&request.caller)?, from_wire(&request.body()?)?);
+    let user = acting_user(&request.caller)?;
+    let mut wire: pb::PushSettings = request.body()?;
+    if wire.quiet_hours.is_some() {
+        let owner = user.clone();
+        let present = to_wire(read(&service, move |rows| push::settings(rows, &owner)).await?);
+        let present = present.quiet_hours.unwrap_or_default();
+        let changed = request.object_over(("PushSettings", "quietHours"), &present)?;
+        wire.quiet_hours = Some(changed.unwrap_or_default());
+    }
+
+    let change = from_wire(&wire)?;
     if change == SettingsChange::default() {
         return Err(Error::Malformed(
             "the body has none of enabled, preview, quietHours, mentionsWhenMuted, \

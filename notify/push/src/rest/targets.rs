@@ -1,6 +1,7 @@
 //! Registering, reading and removing targets.
 
 use axum::{Json, extract::State};
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use im_core::{requests, wire::pb};
 use im_server::rest::ChatRestRequest;
 use notify_providers::{Providers, Registration, TargetError, Vendor};
@@ -9,7 +10,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_machine::push::{self, Address, Command, Kind, Push, Target, TargetId};
+use state_machine::push::{self, Address, ApnsAddress, Command, Kind, Push, Target, TargetId};
 
 use super::{acting_user, read, wire_kind};
 use crate::{address, service::Service};
@@ -46,7 +47,15 @@ pub(super) async fn put(
         let message = "the token is that of another device";
         return Err(NodeError::new(ErrorCode::ChatNotPermitted, message).into());
     }
-    let address = Box::new(validate(&service.clients().await?.providers, &request.body()?)?);
+    let mut spec: pb::PushTargetSpec = request.body()?;
+    let known = id.clone();
+    let present = read(&service, move |rows| push::target(rows, &known)).await?;
+    let present = present.map(|target| to_spec(target.address));
+    if let Some(present) = present.filter(|present| is_same_kind(&spec, present)) {
+        spec = request.body_over(&present)?;
+    }
+
+    let address = Box::new(validate(&service.clients().await?.providers, &spec)?);
     let command = Command::PutTarget { actor: request.caller.actor(), id: id.clone(), address };
     service.context.submit::<Push>(&command).await?;
     Ok(Json(service.context.log.read(move |rows| find(rows, &id)).await??))
@@ -121,6 +130,34 @@ pub(super) fn validate(
             _ => format!("{field} {cause}"),
         }),
     })
+}
+
+/// Whether a request changes the present target, and does not replace it by one of another kind.
+fn is_same_kind(spec: &pb::PushTargetSpec, present: &pb::PushTargetSpec) -> bool {
+    match spec.kind() {
+        pb::PushKind::Unspecified if spec.endpoint.is_empty() => true,
+        pb::PushKind::Unspecified => present.kind == wire_kind(Kind::WebPush),
+        _ => spec.kind == present.kind,
+    }
+}
+
+/// The request that would register an address.
+fn to_spec(address: Address) -> pb::PushTargetSpec {
+    let spec = pb::PushTargetSpec { kind: wire_kind(address.kind()), ..Default::default() };
+    match address {
+        Address::WebPush(to) | Address::UnifiedPush(to) => {
+            let keys = pb::PushKeys {
+                p256dh: URL_SAFE_NO_PAD.encode(to.p256dh),
+                auth: URL_SAFE_NO_PAD.encode(to.auth),
+            };
+            pb::PushTargetSpec { endpoint: to.endpoint, keys: Some(keys), page: to.page, ..spec }
+        }
+        Address::Apns(ApnsAddress { token, voip_token, topic, is_sandbox }) => {
+            pb::PushTargetSpec { token, voip_token, topic, sandbox: is_sandbox, ..spec }
+        }
+        Address::Fcm(token) => pb::PushTargetSpec { token, ..spec },
+        Address::Webhook { vendor, token } => pb::PushTargetSpec { vendor, token, ..spec },
+    }
 }
 
 fn to_wire(rows: &dyn View, Target { id, address, registered_at, .. }: Target) -> pb::PushTarget {

@@ -40,7 +40,8 @@ trait Listed: Serialize + Send + Sized + 'static {
     const TYPES: [&'static str; 3];
     type List: Serialize + Send;
 
-    fn read(id: &str, request: &ChatRestRequest) -> Result<Edit, Error>;
+    /// What the request leaves out stays as in `present`.
+    fn read(id: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error>;
     fn write(entry: Entry) -> Self;
     fn list(entries: Vec<Self>) -> Self::List;
 }
@@ -48,7 +49,7 @@ trait Listed: Serialize + Send + Sized + 'static {
 fn routes<L: Listed>() -> Endpoints<Sms> {
     let ([all, one, reviewing], [list_type, entry, spec]) = (L::PATHS, L::TYPES);
     let new = Operation::new;
-    let put_summary = "Creates or replaces it; a changed text needs a new review. For back ends.";
+    let put_summary = "Creates or changes it; a changed text needs a new review. For back ends.";
     let review_summary = "Approves or refuses it. For back ends.";
     Endpoints::default()
         .route(new(("GET", all), None, list_type, "Lists all, by id. For back ends."), list::<L>)
@@ -65,8 +66,12 @@ impl Listed for pb::SmsSignature {
     const TYPES: [&'static str; 3] = ["SmsSignatures", "SmsSignature", "SmsSignatureSpec"];
     type List = pb::SmsSignatures;
 
-    fn read(_: &str, request: &ChatRestRequest) -> Result<Edit, Error> {
-        let asked: pb::SmsSignatureSpec = request.body()?;
+    fn read(_: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error> {
+        let present = present.map(|entry| pb::SmsSignatureSpec {
+            text: entry.spec.text,
+            draft: entry.review == Review::Draft,
+        });
+        let asked = request.body_over(&present.unwrap_or_default())?;
         let invalid = || Error::field("text", "this must have 2 to 12 characters and no brackets");
         let text = text::signature(&asked.text).ok_or_else(invalid)?.to_owned();
         let spec = Spec { text, usage: Usage::Signature, carrier_ids: BTreeMap::new() };
@@ -90,9 +95,14 @@ impl Listed for pb::SmsTemplate {
     const TYPES: [&'static str; 3] = ["SmsTemplates", "SmsTemplate", "SmsTemplateSpec"];
     type List = pb::SmsTemplates;
 
-    fn read(id: &str, request: &ChatRestRequest) -> Result<Edit, Error> {
+    fn read(id: &str, request: &ChatRestRequest, present: Option<Entry>) -> Result<Edit, Error> {
+        let mut present = present.map(template_spec).unwrap_or_default();
+        // Only a call has a language, so it does not stay when the template becomes an SMS.
+        if read_channel(&request.body::<pb::SmsTemplateSpec>()?.channel)? == Some(Channel::Sms) {
+            present.language.clear();
+        }
         let pb::SmsTemplateSpec { kind, text, carrier_ids, draft, channel, language } =
-            request.body()?;
+            request.body_over(&present)?;
         let kind = named("kind", &kind)?;
         let channel = read_channel(&channel)?.unwrap_or_default();
         let usage = read_usage(id, Category { kind, channel }, &language)?;
@@ -142,6 +152,13 @@ impl Listed for pb::SmsTemplate {
     fn list(templates: Vec<Self>) -> Self::List {
         pb::SmsTemplates { templates }
     }
+}
+
+/// The request that would save a template as it is.
+fn template_spec(entry: Entry) -> pb::SmsTemplateSpec {
+    let draft = entry.review == Review::Draft;
+    let pb::SmsTemplate { kind, text, carrier_ids, channel, language, .. } = Listed::write(entry);
+    pb::SmsTemplateSpec { kind, text, carrier_ids, draft, channel, language }
 }
 
 fn read_usage(id: &str, category: Category, language: &str) -> Result<Usage, Error> {
@@ -238,7 +255,9 @@ async fn put<L: Listed>(
         return Err(Error::field("id", "this must have 1 to 64 letters, digits, -, _ or ."));
     }
 
-    let change = L::read(&id, &request)?;
+    let known = id.clone();
+    let present = sms.read(move |rows| catalog::get(rows, L::CATALOG, &known)).await?;
+    let change = L::read(&id, &request, present)?;
     if let Edit::Put { spec: Spec { usage: Usage::Voice { .. }, .. }, .. } = &change {
         sms.check_channel(Channel::Voice)?;
     }

@@ -4,6 +4,7 @@ use alloc::{boxed::Box, collections::BTreeMap, string::String};
 
 use serde::{Deserialize, Serialize};
 
+use super::ContactRulesChange;
 use crate::{
     im::{
         account::{
@@ -44,7 +45,7 @@ pub enum AccountAction {
         /// Ends all logins but this one, and voids tokens; `None` leaves them.
         keep_only: Option<Keep>,
     },
-    /// Changes who may reach it.
+    /// Replaces the rules of who may reach it.
     SetRules {
         /// The new rules.
         rules: ContactRules,
@@ -74,6 +75,24 @@ pub enum AccountAction {
     },
     /// Ends all logins and voids all tokens.
     RevokeAll,
+    /// Changes some rules of who may reach it.
+    ChangeRules(ContactRulesChange),
+    /// `UpdateProfile` in which some custom fields are given only in part.
+    UpdateProfileKeeping {
+        /// The change.
+        change: Box<ProfileChange>,
+        /// The part of each of those fields that stays as it is.
+        kept: BTreeMap<String, FieldPart>,
+    },
+}
+
+/// A part of a custom field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FieldPart {
+    /// Its value.
+    Value,
+    /// Who may see it.
+    Visibility,
 }
 
 /// What lives on when all other logins end.
@@ -117,4 +136,22 @@ pub struct ProfileChange {
     pub birthday: Option<u32>,
     /// Fields to set, or to remove (`None`).
     pub custom: BTreeMap<String, Option<CustomField>>,
+}
+
+impl ProfileChange {
+    /// The same change, with the `kept` parts of its custom fields taken from the present profile.
+    #[must_use]
+    pub fn completed(&self, kept: &BTreeMap<String, FieldPart>, present: &Profile) -> Self {
+        let mut change = self.clone();
+        for (key, part) in kept {
+            let Some(Some(field)) = change.custom.get_mut(key) else { continue };
+            match (part, present.custom.get(key)) {
+                (FieldPart::Value, Some(stored)) => field.value.clone_from(&stored.value),
+                (FieldPart::Value, None) => drop(change.custom.remove(key)),
+                (FieldPart::Visibility, Some(stored)) => field.visibility = stored.visibility,
+                (FieldPart::Visibility, None) => {}
+            }
+        }
+        change
+    }
 }

@@ -33,7 +33,8 @@ pub struct ScheduledMessage {
     pub send: Send,
     /// When.
     pub at: LogTime,
-    /// The back end scheduled it, and its rights apply.
+    /// The back end scheduled it. Below level 5 its rights apply. From then on, this only lets a
+    /// sender write to a group without being a member.
     pub by_backend: bool,
     /// Why it was refused when its time came.
     pub failure: Option<Reject>,

@@ -9,7 +9,7 @@ use alloc::{
 
 use serde::{Deserialize, Serialize};
 
-use super::NewMember;
+use super::{GroupRulesChange, NewMember};
 use crate::{
     im::{
         group::{GroupInfo, GroupKind, GroupRules, Role},
@@ -25,7 +25,7 @@ pub enum GroupAction {
     Create(Box<NewGroup>),
     /// Updates its profile.
     Update(Box<GroupChange>),
-    /// Changes its rules. Owner.
+    /// Replaces its rules. Owner.
     SetRules(Box<GroupRules>),
     /// Dismisses it. Owner, but of private groups only the back end.
     Dismiss,
@@ -131,6 +131,14 @@ pub enum GroupAction {
     Import {
         /// The records; an existing member stays as it is.
         members: Vec<NewMember>,
+    },
+    /// Changes some of its rules. Owner.
+    ChangeRules(Box<GroupRulesChange>),
+    /// The acting user comes in without approval. Back end only (the endpoint has checked the
+    /// link).
+    JoinByLink {
+        /// Who made the link, and counts as the inviter.
+        maker: Option<UserId>,
     },
 }
 

@@ -8,17 +8,19 @@ mod conversation;
 mod group;
 mod import;
 mod relation;
+mod rules;
 
 use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    account::{AccountAction, Keep, Login, ProfileChange},
+    account::{AccountAction, FieldPart, Keep, Login, ProfileChange},
     conversation::{ConversationAction, MessageAction, ScheduledMessage, Send, SettingsChange},
     group::{GroupAction, GroupChange, NewGroup},
     import::{ImportedMessage, NewFriendship, NewMember, OldGroup},
     relation::{FriendGroupAction, RelationAction},
+    rules::{ContactRulesChange, GroupRulesChange},
 };
 use super::{
     account::{NewAccount, Settings},
@@ -51,7 +53,7 @@ pub enum Actor {
     },
     /// The application's back end or an administrator: may do everything that makes sense.
     Backend {
-        /// In whose name, where an action needs a user.
+        /// In whose name. From [`Level::RELEASE_0_4`] on, that user's limits apply.
         user: Option<UserId>,
     },
 }
@@ -159,6 +161,14 @@ impl Action {
     pub fn level(&self) -> Level {
         use ConversationAction::{FollowThread, ReadThread};
         let is_new = match self {
+            Self::Account {
+                action: AccountAction::ChangeRules(_) | AccountAction::UpdateProfileKeeping { .. },
+                ..
+            }
+            | Self::Group {
+                action: GroupAction::ChangeRules(_) | GroupAction::JoinByLink { .. },
+                ..
+            } => return Level::RELEASE_0_4,
             Self::Send(send) => send.options.thread.is_some(),
             Self::ImportMessages { messages, .. } => {
                 messages.iter().any(|message| message.options.thread.is_some())

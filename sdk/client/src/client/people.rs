@@ -37,7 +37,7 @@ impl Client {
         }
 
         let status = pb::Status::from(status).into();
-        let presence = pb::PresenceSet { status, text: text.to_owned() };
+        let presence = pb::PresenceSet { status, text: Some(text.to_owned()) };
         self.change(|driver| driver.set_own_presence(presence)).await
     }
 

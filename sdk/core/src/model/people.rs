@@ -171,7 +171,8 @@ impl FriendRequest {
 
 impl From<pb::Profile> for Profile {
     fn from(pb::Profile { user, name, avatar, about, custom, .. }: pb::Profile) -> Self {
-        let custom = custom.into_iter().map(|(key, field)| (key, field.value)).collect();
+        let custom =
+            custom.into_iter().map(|(key, field)| (key, field.value.unwrap_or_default())).collect();
         Self { user, name, avatar, about, custom }
     }
 }

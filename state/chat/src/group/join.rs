@@ -55,6 +55,25 @@ pub(crate) fn join(
     Ok(is_in)
 }
 
+/// The acting user comes in by an invitation link.
+pub(crate) fn join_by_link(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    maker: Option<&UserId>,
+) -> Result<Reply, Reject> {
+    open.actor.backend_only()?;
+    let user = open.actor.user()?;
+    active(tx, user)?;
+    let reply = join(tx, open, "")?;
+
+    // The conversation is told that the user joined, not that the maker added them.
+    if open.member.is_none() {
+        let member = Member { inviter: maker.cloned(), ..open.member_of(tx, user)? };
+        tx.put(key::member(&open.conversation, user), &member);
+    }
+    Ok(reply)
+}
+
 fn check_banned(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
     match is_banned(tx, open.id, user) {
         Some(until) => Err(Reject::Banned { user: user.clone(), until }),

@@ -57,9 +57,14 @@ fn on_open(
         GroupAction::Create(_) => Err(Reject::GroupExists { group: open.id.clone() }),
         GroupAction::Update(change) => info::update(tx, open, change),
         GroupAction::SetRules(rules) => info::set_rules(tx, open, rules),
+        GroupAction::ChangeRules(change) => {
+            let rules = change.applied_to(open.group.rules);
+            info::set_rules(tx, open, &rules)
+        }
         GroupAction::Dismiss => info::dismiss(tx, open),
         GroupAction::MuteAll { on } => info::mute_all(tx, open, *on),
         GroupAction::Join { message } => join::join(tx, open, message),
+        GroupAction::JoinByLink { maker } => join::join_by_link(tx, open, maker.as_ref()),
         GroupAction::CancelJoin => join::cancel(tx, open),
         GroupAction::AnswerJoin { user, accept } => join::answer(tx, open, user, *accept),
         GroupAction::Invite { users } => join::invite(tx, open, users),

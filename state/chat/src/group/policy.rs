@@ -2,8 +2,7 @@
 
 use proto::im::{
     GroupKind, Reject,
-    group::{GroupRules, InviteRule, JoinRule},
-    limit::{COMMUNITY_MEMBERS_MAX, MEMBERS_MAX},
+    group::{GroupRules, JoinRule},
     reject::LimitKind,
 };
 
@@ -28,14 +27,10 @@ pub(crate) struct Policy {
     pub(crate) tips: bool,
 }
 
-const fn rules(join: JoinRule, invite: InviteRule, members_max: u32, open: bool) -> GroupRules {
-    GroupRules { join, invite, members_max, open_history: open, retention: None }
-}
-
 /// The policies of a kind.
 pub(crate) const fn of(kind: GroupKind) -> Policy {
     let moderated = Policy {
-        rules: rules(JoinRule::Approval, InviteRule::Admins, MEMBERS_MAX, false),
+        rules: kind.rules(),
         may_open: true,
         has_admins: true,
         owner_may_leave: false,
@@ -46,7 +41,6 @@ pub(crate) const fn of(kind: GroupKind) -> Policy {
     };
     match kind {
         GroupKind::Private => Policy {
-            rules: rules(JoinRule::Closed, InviteRule::Members, MEMBERS_MAX, false),
             may_open: false,
             has_admins: false,
             owner_may_leave: true,
@@ -55,17 +49,8 @@ pub(crate) const fn of(kind: GroupKind) -> Policy {
             ..moderated
         },
         GroupKind::Public => moderated,
-        GroupKind::Meeting => Policy {
-            rules: rules(JoinRule::Free, InviteRule::Members, MEMBERS_MAX, true),
-            counts: false,
-            tips: false,
-            ..moderated
-        },
-        GroupKind::Community => Policy {
-            rules: rules(JoinRule::Free, InviteRule::Members, COMMUNITY_MEMBERS_MAX, true),
-            tips: false,
-            ..moderated
-        },
+        GroupKind::Meeting => Policy { counts: false, tips: false, ..moderated },
+        GroupKind::Community => Policy { tips: false, ..moderated },
     }
 }
 

@@ -99,3 +99,27 @@ fn imports_of_used_ids_are_refused_only_after_the_raise() {
         );
     }
 }
+
+#[test]
+fn a_mute_covers_reactions_and_a_back_end_in_the_users_name_only_from_level_5() {
+    let until = LogTime(u64::MAX);
+    for (level, refusal) in
+        [(Level::STORE, None), (Level::RELEASE_0_4, Some(Reject::Muted { until }))]
+    {
+        let mut world = club();
+        world.level = level;
+        let seq = world.say("ada", &of_group("club"), "hello").unwrap();
+        world.on_group("ada", "club", GroupAction::Mute { user: user("bob"), until }).unwrap();
+
+        let react = MessageAction::React { reaction: "buy".into(), on: true };
+        assert_eq!(world.on_message("bob", &of_group("club"), seq.0, react).err(), refusal);
+        let send = proto::im::command::Send {
+            conversation: of_group("club"),
+            key: key(99),
+            content: text("buy"),
+            options: MessageOptions::default(),
+        };
+        let as_bob = proto::im::Actor::Backend { user: Some(user("bob")) };
+        assert_eq!(world.act(as_bob, Action::Send(send.into())).err(), refusal);
+    }
+}

@@ -234,7 +234,7 @@ fn group_action() -> impl Strategy<Value = GroupAction> {
         2 => Just(GroupAction::Leave),
         3 => (users(), option::weighted(0.3, until()))
             .prop_map(|(users, ban_until)| GroupAction::Remove { users, ban_until }),
-        9 => (user(), option::of(until()))
+        12 => (user(), option::of(until()))
             .prop_map(|(user, until)| GroupAction::Ban { user, until }),
         1 => user().prop_map(|user| GroupAction::Unban { user }),
         3 => (user(), role).prop_map(|(user, role)| GroupAction::SetRole { user, role }),
@@ -364,7 +364,7 @@ fn actor() -> impl Strategy<Value = Actor> {
     let by_token = (user(), option::weighted(0.02, session()), option::weighted(0.02, 0..2_u32));
     prop_oneof![
         8 => by_token.prop_map(|(user, session, epoch)| Actor::User { user, session, epoch }),
-        3 => option::weighted(0.7, user()).prop_map(|user| Actor::Backend { user }),
+        3 => option::weighted(0.4, user()).prop_map(|user| Actor::Backend { user }),
     ]
 }
 

@@ -186,7 +186,8 @@ impl<'a> Reporter<'a, '_> {
             }
             AccountAction::SetState { .. } => (Kind::AccountDisabled, json!({})),
             AccountAction::Delete => (Kind::AccountDeleted, json!({})),
-            AccountAction::UpdateProfile(change) => {
+            AccountAction::UpdateProfile(change)
+            | AccountAction::UpdateProfileKeeping { change, .. } => {
                 let mut fields = json!({});
                 set_field(&mut fields, "name", change.name.as_ref());
                 (Kind::ProfileChanged, fields)

@@ -1,6 +1,7 @@
 //! Invitation links of groups. A group has at most one, which those who may invite can see.
 //!
-//! A link ends when somebody who may have seen it loses the right to invite against their will.
+//! A link ends when its maker loses the right to invite, in whatever way. It also ends when
+//! somebody else who may have seen it loses that right against their will.
 
 use alloc::string::String;
 use core::time::Duration;
@@ -8,8 +9,8 @@ use core::time::Duration;
 use proto::{
     error::NodeError,
     im::{
-        Action, ConversationId, Event, GroupId, Reject, Role, UserId, command::GroupAction,
-        group::InviteRule,
+        AccountState, Action, ConversationId, Event, GroupId, Reject, Role, UserId,
+        command::GroupAction, event::GroupPart, group::InviteRule, limit::GROUPS_MAX,
     },
     level::Level,
     store::View,
@@ -28,6 +29,10 @@ pub const VALID_FOR: Duration = Duration::from_hours(24 * 30);
 const LINKS: Table<Link> = Table::of::<ChatInvitations>(4);
 /// By code.
 const GROUPS: Table<GroupId> = Table::of::<ChatInvitations>(5);
+/// Who made a group's link; `None`: the back end. A link from below level 5 has no row.
+const MAKERS: Table<Option<UserId>> = Table::of::<ChatInvitations>(16);
+/// The groups whose link a user has made, by user and group.
+const MADE_BY: Table<GroupId> = Table::of::<ChatInvitations>(17);
 
 /// A group's link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,6 +68,12 @@ pub fn of_group(
     Ok(LINKS.get(rows, &key(&[group.as_str()])).filter(|link| link.expires_at > now))
 }
 
+/// The user who made a group's link, if that is known.
+#[must_use]
+pub fn maker(rows: &dyn View, group: &GroupId) -> Option<UserId> {
+    MAKERS.get(rows, &key(&[group.as_str()])).flatten()
+}
+
 /// The group to which a code admits.
 #[must_use]
 pub fn group_of(rows: &dyn View, code: &str, now: LogTime) -> Option<GroupId> {
@@ -73,12 +84,22 @@ pub fn group_of(rows: &dyn View, code: &str, now: LogTime) -> Option<GroupId> {
 pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
     let Command { group, by, code } = command;
     check_inviter(tx, &group, by.as_ref())?;
+    let keeps_maker = tx.level >= Level::RELEASE_0_4;
+    if let Some(user) = by.as_ref().filter(|user| keeps_maker && !is_active(tx, user)) {
+        return Err(Reject::AccountDisabled { user: user.clone() }.into());
+    }
 
     remove(tx, &group);
     if let Some(code) = code {
         GROUPS.put(tx, &key(&[&code]), &group);
         let link = Link { code, expires_at: tx.at + VALID_FOR };
         LINKS.put(tx, &key(&[group.as_str()]), &link);
+        if keeps_maker {
+            MAKERS.put(tx, &key(&[group.as_str()]), &by);
+        }
+        if let Some(user) = by.filter(|_| keeps_maker) {
+            MADE_BY.put(tx, &key(&[user.as_str(), group.as_str()]), &group);
+        }
     }
     Ok(())
 }
@@ -88,28 +109,58 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         return;
     }
 
-    if let Action::Group { group, action } = &change.command.action {
-        let is_for_members = |rows: &dyn View| {
-            ChatRows(rows).group(group).is_some_and(|one| one.rules.invite == InviteRule::Members)
-        };
-        let takes_a_right = match action {
-            GroupAction::Remove { .. } => {
-                change.events.iter().any(|event| matches!(event, Event::Left { .. }))
-            }
-            GroupAction::SetRules(_) | GroupAction::SetRole { role: Role::Member, .. } => {
-                !is_for_members(tx)
-            }
-            _ => false,
-        };
-        if takes_a_right {
-            remove(tx, group);
-        }
+    if let Action::Group { group, action } = &change.command.action
+        && takes_right_of_reader(tx, group, action, change.events)
+    {
+        remove(tx, group);
     }
     for event in change.events {
-        if let Event::Dismissed { group } = event {
-            remove(tx, group);
+        match event {
+            Event::Dismissed { group } => remove(tx, group),
+            Event::Left { group, .. }
+            | Event::GroupChanged { group, part: GroupPart::Info | GroupPart::Members, .. } => {
+                let maker = maker(tx, group);
+                if maker.is_some_and(|maker| check_inviter(tx, group, Some(&maker)).is_err()) {
+                    remove(tx, group);
+                }
+            }
+            Event::AccountChanged { user, state, .. } if *state != AccountState::Active => {
+                for group in MADE_BY.list(tx, &key(&[user.as_str()]), GROUPS_MAX as usize) {
+                    remove(tx, &group);
+                }
+            }
+            _ => {}
         }
     }
+}
+
+/// Whether an action took the right to invite from somebody who may have seen the link.
+fn takes_right_of_reader(
+    tx: &Transaction<'_>,
+    group: &GroupId,
+    action: &GroupAction,
+    events: &[Event],
+) -> bool {
+    let is_for_members =
+        || ChatRows(tx).group(group).is_some_and(|one| one.rules.invite == InviteRule::Members);
+    let is_news = tx.level >= Level::RELEASE_0_4 && !events.is_empty();
+    match action {
+        GroupAction::Remove { .. } => {
+            events.iter().any(|event| matches!(event, Event::Left { .. }))
+        }
+        GroupAction::SetRules(_) | GroupAction::SetRole { role: Role::Member, .. } => {
+            !is_for_members()
+        }
+        GroupAction::ChangeRules(change) => is_news && change.invite.is_some() && !is_for_members(),
+        GroupAction::Transfer { .. } => is_news && !is_for_members(),
+        // The banned user may have made a link whose maker is not known.
+        GroupAction::Ban { .. } => is_news && MAKERS.get(tx, &key(&[group.as_str()])).is_none(),
+        _ => false,
+    }
+}
+
+fn is_active(rows: &dyn View, user: &UserId) -> bool {
+    ChatRows(rows).account(user).is_some_and(|account| account.state == AccountState::Active)
 }
 
 fn check_inviter(rows: &dyn View, id: &GroupId, user: Option<&UserId>) -> Result<(), Reject> {
@@ -133,5 +184,11 @@ fn remove(tx: &mut Transaction<'_>, group: &GroupId) {
     if let Some(link) = LINKS.get(tx, &name) {
         GROUPS.remove(tx, &key(&[&link.code]));
         LINKS.remove(tx, &name);
+    }
+    if let Some(maker) = MAKERS.get(tx, &name) {
+        MAKERS.remove(tx, &name);
+        if let Some(user) = maker {
+            MADE_BY.remove(tx, &key(&[user.as_str(), group.as_str()]));
+        }
     }
 }

@@ -194,3 +194,30 @@ fn a_link_ends_when_a_member_is_removed() {
     in_class(&mut replica, GroupAction::Remove { users: [user("pupil")].into(), ban_until: None });
     assert!(!admits(&replica, "a"));
 }
+
+#[test]
+fn a_link_ends_for_good_however_its_maker_loses_the_right_to_invite() {
+    let class = |action| im::Action::Group { group: "class".parse().unwrap(), action };
+    let account = |action| im::Action::Account { user: user("pupil"), action };
+    let disable = AccountAction::SetState { state: im::AccountState::Disabled };
+    let demote = GroupAction::SetRole { user: user("pupil"), role: im::Role::Member };
+    let pupil = Actor::User { user: user("pupil"), session: None, epoch: None };
+    let backend = Actor::Backend { user: None };
+
+    for (actor, action) in [
+        (&pupil, class(GroupAction::Leave)),
+        (&pupil, account(AccountAction::Delete)),
+        (&backend, account(disable)),
+        (&backend, class(demote)),
+    ] {
+        let mut replica = school();
+        in_class(&mut replica, GroupAction::SetRole { user: user("pupil"), role: im::Role::Admin });
+        set_link(&mut replica, "pupil", "a").unwrap();
+        act(&mut replica, "parent", class(GroupAction::Leave));
+        assert!(admits(&replica, "a"));
+
+        let command = im::Command { actor: actor.clone(), action };
+        replica.apply::<Chat>(&command).unwrap();
+        assert!(!admits(&replica, "a"), "{command:?}");
+    }
+}

@@ -20,7 +20,10 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         Action::Account {
             user,
             action:
-                AccountAction::Create { .. } | AccountAction::UpdateProfile(_) | AccountAction::Delete,
+                AccountAction::Create { .. }
+                | AccountAction::UpdateProfile(_)
+                | AccountAction::UpdateProfileKeeping { .. }
+                | AccountAction::Delete,
         } => on_user(tx, user),
         Action::ImportAccounts { accounts } => {
             accounts.iter().for_each(|account| on_user(tx, &account.user));

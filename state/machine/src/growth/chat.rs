@@ -44,11 +44,14 @@ fn begins_call(content: &Content) -> bool {
 impl Growth for AccountAction {
     fn adds_data(&self) -> bool {
         match self {
-            Self::Create { .. } | Self::UpdateProfile(_) => true,
+            Self::Create { .. } | Self::UpdateProfile(_) | Self::UpdateProfileKeeping { .. } => {
+                true
+            }
             Self::SetState { .. }
             | Self::Delete
             | Self::SetCredential { .. }
             | Self::SetRules { .. }
+            | Self::ChangeRules(_)
             | Self::Login(_)
             | Self::Refresh { .. }
             | Self::Logout { .. }
@@ -94,6 +97,8 @@ impl Growth for GroupAction {
             | Self::Import { .. } => true,
             Self::SetAttribute { value, .. } => value.is_some(),
             Self::SetRules(_)
+            | Self::ChangeRules(_)
+            | Self::JoinByLink { .. }
             | Self::Dismiss
             | Self::Join { .. }
             | Self::CancelJoin

@@ -19,7 +19,8 @@ const DEFAULTS: Settings = { backup: true, after: 1, maxDuration: 600, onStop: "
 /** Times are in seconds. */
 interface Settings {
   backup: boolean;
-  slate?: { asset?: string; file?: string };
+  /** In a request, null removes it. */
+  slate?: { asset?: string; file?: string } | null;
   after: number;
   maxDuration: number;
   onStop: string;
@@ -75,7 +76,7 @@ function entered(value: (name: string) => string): Settings {
   const slate = id.startsWith(FILE_PREFIX) ? { file: id } : { asset: id };
   return {
     backup: value("backup") === "true",
-    ...(id === "" ? {} : { slate }),
+    slate: id === "" ? null : slate,
     after: Number(value("after")),
     maxDuration: Number(value("maxDuration")),
     onStop: value("onStop"),

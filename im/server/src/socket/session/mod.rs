@@ -403,7 +403,7 @@ impl ChatConnection {
                 Ok(None)
             }
             Body::PresenceSet(_) | Body::PresenceSubscribe(_) | Body::PresenceUnsubscribe(_) => {
-                Box::pin(soft_state::serve_presence(&self.chat, &self.mailbox.owner.user, body))
+                Box::pin(soft_state::serve_presence(&self.chat, &self.mailbox, body))
                     .await
                     .map(Some)
             }

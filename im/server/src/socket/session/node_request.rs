@@ -4,7 +4,10 @@ use futures_util::future::BoxFuture;
 use im_core::{
     requests::{self, ChatRequest, RequestActor, output},
     resume_buffer::ResumeBuffer,
-    wire::pb::{client_frame::Body, server_frame::Body as ServerBody},
+    wire::{
+        Codec,
+        pb::{client_frame::Body, server_frame::Body as ServerBody},
+    },
 };
 use platform_http::Error;
 use proto::{
@@ -31,8 +34,11 @@ pub(super) fn asking(
     let owner = &mailbox.owner;
     let key = chat.mint.key(chat.shared.clock.now());
     let asker = RequestActor { user: &owner.user, key };
-    let asked = requests::read(body, &asker)?.ok_or(Error::Unsupported("this request"))?;
-    let ChatRequest { action, ask, about } = asked;
+    let asked = match mailbox.codec {
+        Codec::Protobuf => requests::read_binary(body, &asker)?,
+        Codec::Json => requests::read(body, &asker)?,
+    };
+    let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {
         let actor = Actor::User { user, session, epoch };

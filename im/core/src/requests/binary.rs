@@ -1,0 +1,64 @@
+//! Requests in protobuf. Clients of 0.3.0 and older write them from a schema without presence, in
+//! which a field that is zero is left out.
+
+use platform_http::Error;
+use proto::im::command::{AccountAction, Action, GroupAction};
+
+use super::{ChatRequest, RequestActor, parse};
+use crate::wire::pb::{self, client_frame::Body};
+
+/// As [`parse::read`], for a request that came in a binary frame.
+///
+/// # Errors
+/// As [`parse::read`].
+pub fn read(mut body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>, Error> {
+    let omits_zeros = omits_zeros(&body);
+    match &mut body {
+        // The kind's default could show the history against the creator's will.
+        Body::GroupCreate(pb::GroupCreate { rules: Some(rules), .. }) if omits_zeros => {
+            rules.open_history.get_or_insert(false);
+        }
+        // That is how those clients remove a field.
+        Body::ProfileSet(set) => {
+            for field in set.custom.values_mut() {
+                field.value.get_or_insert_default();
+            }
+        }
+        _ => {}
+    }
+
+    let mut request = parse::read(body, asker)?;
+    match request.as_mut().and_then(|request| request.action.as_mut()) {
+        Some(Action::Group { action: GroupAction::ChangeRules(change), .. }) => {
+            change.omits_zeros = omits_zeros;
+        }
+        Some(Action::Account { action: AccountAction::ChangeRules(change), .. }) => {
+            change.omits_zeros = omits_zeros;
+        }
+        _ => {}
+    }
+    Ok(request)
+}
+
+/// Whether rules may come from such a client: nothing in the request shows that it is newer.
+fn omits_zeros(body: &Body) -> bool {
+    let has_zero = |rules: &pb::GroupRules| {
+        [rules.join, rules.invite].contains(&Some(0))
+            || rules.members_max == Some(0)
+            || rules.open_history == Some(false)
+    };
+    match body {
+        Body::GroupCreate(create) => {
+            !create.has_presence && !create.rules.as_ref().is_some_and(has_zero)
+        }
+        Body::GroupRulesSet(set) => {
+            !set.has_presence && !set.clear_retention && !set.rules.as_ref().is_some_and(has_zero)
+        }
+        Body::ContactRulesSet(set) => {
+            let rules = set.rules.unwrap_or_default();
+            !set.has_presence
+                && ![rules.friends, rules.messages, rules.invitations].contains(&Some(0))
+        }
+        _ => false,
+    }
+}

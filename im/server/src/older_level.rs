@@ -1,0 +1,54 @@
+//! Commands of feature level 5 in the form that a cluster below that level knows.
+//!
+//! The older commands replace whole values, so the parts that stay are read first. A change that is
+//! made between the read and the command is lost, as it always was at those levels.
+
+use platform_http::Error;
+use proto::{
+    im::{
+        Action,
+        command::{AccountAction, GroupAction},
+    },
+    level::Level,
+};
+use state_chat::ChatRows;
+
+use crate::chat::Chat;
+
+impl Chat {
+    /// The action, or an older one with the same effect if the cluster's level lacks it.
+    pub(crate) async fn for_present_level(&self, action: Action) -> Result<Action, Error> {
+        if action.level() < Level::RELEASE_0_4 || self.shared.log.level() >= Level::RELEASE_0_4 {
+            return Ok(action);
+        }
+
+        self.catch_up().await?;
+        Ok(self.shared.log.read(move |rows| older_form(ChatRows(rows), action)).await?)
+    }
+}
+
+/// Where the group or the account does not exist, the state machine refuses any rules.
+fn older_form(rows: ChatRows<'_>, action: Action) -> Action {
+    match action {
+        Action::Group { group, action: GroupAction::ChangeRules(change) } => {
+            let present = rows.group(&group).unwrap_or_default().rules;
+            let action = GroupAction::SetRules(Box::new(change.applied_to(present)));
+            Action::Group { group, action }
+        }
+        // At those levels, a back end's join needs no approval.
+        Action::Group { group, action: GroupAction::JoinByLink { .. } } => {
+            Action::Group { group, action: GroupAction::Join { message: String::new() } }
+        }
+        Action::Account { user, action: AccountAction::ChangeRules(change) } => {
+            let present = rows.account(&user).unwrap_or_default().rules;
+            let action = AccountAction::SetRules { rules: change.applied_to(present) };
+            Action::Account { user, action }
+        }
+        Action::Account { user, action: AccountAction::UpdateProfileKeeping { change, kept } } => {
+            let present = rows.profile(&user).unwrap_or_default();
+            let action = AccountAction::UpdateProfile(Box::new(change.completed(&kept, &present)));
+            Action::Account { user, action }
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,42 @@
+//! The `PUT` and `PATCH` operations that have no second setting which an absent field could change.
+
+pub(super) const OPERATIONS: &[&str] = &[
+    // The body is a file, or there is none.
+    "PATCH /v1/assets/uploads/{id}",
+    "PATCH /v1/uploads/{file}",
+    "PUT /v1/assets/{id}/cover",
+    "PUT /v1/assets/{id}/original",
+    "PUT /v1/assets/{id}/subtitles/{language}",
+    "PUT /v1/rooms/{room}/board/pages/{page}",
+    "PUT /v1/rooms/{room}/board/pages/{page}/slide",
+    // It sets one value.
+    "PATCH /v1/accounts/{user}/state",
+    "PUT /v1/accounts/{user}/password",
+    "PUT /v1/blocks/{user}",
+    "PUT /v1/console/password",
+    "PUT /v1/conversations/{conversation}/delivered",
+    "PUT /v1/conversations/{conversation}/messages/{seq}",
+    "PUT /v1/conversations/{conversation}/messages/{seq}/pin",
+    "PUT /v1/conversations/{conversation}/read",
+    "PUT /v1/conversations/{conversation}/threads/{root}/follow",
+    "PUT /v1/delivered",
+    "PUT /v1/follows/{user}",
+    "PUT /v1/groups/{group}/attributes/{key}",
+    "PUT /v1/groups/{group}/bans/{user}",
+    "PUT /v1/groups/{group}/mute",
+    "PUT /v1/groups/{group}/mutes/{user}",
+    "PUT /v1/groups/{group}/owner",
+    "PUT /v1/groups/{group}/roles/{user}",
+    "PUT /v1/phone",
+    "PUT /v1/rooms/{room}/breakouts",
+    "PUT /v1/rooms/{room}/breakouts/participants/{identity}",
+    "PUT /v1/rooms/{room}/notes/{id}",
+    "PUT /v1/streams/{stream}/targets",
+    // Each request is a new decision, shape or subscription, and not a change of an earlier one.
+    "PUT /v1/assets/{id}/review",
+    "PUT /v1/push/reminder",
+    "PUT /v1/rooms/{room}/board/pages/{page}/elements/{id}",
+    "PUT /v1/rooms/{room}/live/restraints",
+    // No route shows a visitor's two flags. `rooms::door` tries each of them.
+    "PATCH /v1/rooms/{room}/visitors/{identity}",
+];

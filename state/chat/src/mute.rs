@@ -1,0 +1,114 @@
+//! Mutes: every command that shows its sender's words to a group passes [`check`].
+
+use proto::{
+    im::{
+        Action, ConversationId, Group, GroupId, Member, Reject, Role, UserId,
+        command::{GroupAction, MessageAction},
+        group::JoinRule,
+    },
+    level::Level,
+    store::View,
+    time::LogTime,
+};
+
+use crate::{
+    actor::VerifiedActor,
+    key,
+    tx::{self, Tx},
+};
+
+/// Refuses a muted user's words.
+pub(crate) fn check(tx: &Tx<'_>, actor: &VerifiedActor, action: &Action) -> Result<(), Reject> {
+    let Some(user) = actor.by().filter(|_| !actor.backend && tx.level >= Level::RELEASE_0_4) else {
+        return Ok(());
+    };
+    let until = audience(tx, action).and_then(|group| muted_until(tx, group, user, tx.at));
+    until.map_or(Ok(()), |until| Err(Reject::Muted { until }))
+}
+
+/// Until when a user is muted in a group. A user who left while muted still is.
+pub(crate) fn muted_until(
+    rows: &dyn View,
+    group: &GroupId,
+    user: &UserId,
+    now: LogTime,
+) -> Option<LogTime> {
+    let conversation = ConversationId::Group(group.clone());
+    let Some(member): Option<Member> = tx::read(rows, &key::member(&conversation, user)) else {
+        return tx::read(rows, &key::mute(group, user)).filter(|until| *until > now);
+    };
+    if member.muted_until > now {
+        return Some(member.muted_until);
+    }
+
+    let head = tx::read(rows, &key::head(&conversation))?;
+    (head.muted && member.role == Role::Member).then_some(LogTime(u64::MAX))
+}
+
+/// The group to which an action shows words. It names every action, so that a new one is judged.
+fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
+    match action {
+        Action::Group { group, action } => has_words(tx, group, action).then_some(group),
+        Action::Message { conversation, action, .. } => match action {
+            MessageAction::React { on, .. } | MessageAction::Pin { on } => {
+                conversation.group().filter(|_| *on)
+            }
+            // An edit is checked once it is known to be no repetition.
+            MessageAction::Edit { .. } | MessageAction::Withdraw { .. } => None,
+        },
+        // So is a message, when it is sent.
+        Action::Send(_)
+        | Action::Schedule { .. }
+        // These have no words for a group.
+        | Action::CancelScheduled(_)
+        | Action::Account { .. }
+        | Action::Relation { .. }
+        | Action::FriendGroup(_)
+        | Action::Conversation { .. }
+        | Action::DeliveredMany(_)
+        | Action::ImportAccounts { .. }
+        | Action::ImportFriends { .. }
+        | Action::ImportGroups { .. }
+        | Action::ImportMessages { .. }
+        | Action::Configure(_)
+        | Action::Expire { .. }
+        | Action::Live { .. } => None,
+    }
+}
+
+fn has_words(tx: &Tx<'_>, group: &GroupId, action: &GroupAction) -> bool {
+    match action {
+        GroupAction::Update(_) | GroupAction::SetAttribute { .. } => true,
+        // Only a request that waits for approval is read by anybody.
+        GroupAction::Join { message } => {
+            let waits = |group: Group| group.rules.join == JoinRule::Approval;
+            !message.is_empty() && tx.read(&key::group(group)).is_some_and(waits)
+        }
+        GroupAction::UpdateMember { card, custom, .. } => {
+            card.as_ref().is_some_and(|card| !card.is_empty())
+                || custom.values().any(Option::is_some)
+        }
+        // A vote has no words, but the name of a new counter has.
+        GroupAction::Count { name, .. } => {
+            !tx.read(&key::counters(group)).is_some_and(|counters| counters.contains_key(name))
+        }
+        GroupAction::Create(_)
+        | GroupAction::SetRules(_)
+        | GroupAction::ChangeRules(_)
+        | GroupAction::Dismiss
+        | GroupAction::JoinByLink { .. }
+        | GroupAction::CancelJoin
+        | GroupAction::AnswerJoin { .. }
+        | GroupAction::Invite { .. }
+        | GroupAction::Leave
+        | GroupAction::Remove { .. }
+        | GroupAction::Ban { .. }
+        | GroupAction::Unban { .. }
+        | GroupAction::SetRole { .. }
+        | GroupAction::Transfer { .. }
+        | GroupAction::Mute { .. }
+        | GroupAction::MuteAll { .. }
+        | GroupAction::RemoveCounter { .. }
+        | GroupAction::Import { .. } => false,
+    }
+}
