@@ -50,13 +50,7 @@ pub(crate) async fn serve_at(config: Config, clock: Clock) -> Served {
     let log = log().await;
     let gateway = Gateway::new(config, requests_in, log.clone(), clock);
     let config = im_server::Config::new(Secret::from("a secret of chat"));
-    let chat = Chat::new(
-        &gateway.state().api,
-        gateway.state().rooms.clone(),
-        config,
-        mpsc::channel(1).0,
-        Mint::system(),
-    );
+    let chat = Chat::new(&gateway.state().api, config, mpsc::channel(1).0, Mint::system());
     let gateway = gateway.with_chat(chat);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

@@ -155,7 +155,7 @@ codes! {
     4104 LiveMinutesUsedUp "the account has used up its egress minutes" "Wait, or have the limit raised.";
     4105 PushTimedOut "the push target does not respond" "Check its URL; the push is tried again by itself.";
     4106 MixNotFound "there is no such egress" "List the egresses and use one of their ids.";
-    4107 MixEnded "the egress has ended" "Start another; within an hour it gets the same URLs.";
+    4107 MixEnded "the egress has ended" "Start another.";
     4108 MixChanged "the egress was changed concurrently" "Fetch it and repeat with its version.";
     4109 StreamKept "stream name is reserved for another room" "Use another name, or wait an hour.";
     4110 MixSpecInvalid "egress request is invalid" "Correct the request; the message says which part.";

@@ -147,6 +147,8 @@ impl GatewayState {
         if caller.key.is_empty() {
             return Ok(());
         }
+        // The token was verified before the offer, which may have been slow to come.
+        caller.0.grant.permission = self.authenticator.current_permission(caller)?;
         self.pass_door(room, identity, &mut caller.0.grant, address).await
     }
 }

@@ -12,6 +12,7 @@ use media_library::{AssetRecord, Change};
 use media_model::{
     asset::{AssetSource, PlaybackUrls},
     encryption::Encryption,
+    review::Verdict,
     unit::Seconds,
 };
 use proto::error::{ErrorCode, NodeError};
@@ -132,16 +133,20 @@ async fn preview(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let record = find(&playback, &request, Right::Write, &id).await?;
-    if record.asset.review.is_none() {
+    // A moderator's own decision is no reason, or every recording would be open to them.
+    let classified = record.asset.review.as_ref().and_then(|review| review.classifier.as_ref());
+    if classified.is_none_or(|classified| classified.report.verdict == Verdict::Pass) {
         check_may_hear(&request, &record)?;
     }
     signed_urls(&playback, &request, &record, Gate::sign_preview)
 }
 
-/// Of the operators, only admins listen to recorded calls.
+/// Of the operators, only admins listen to recorded calls. A task may have been given one.
 fn check_may_hear(request: &LibraryRequest, record: &AssetRecord) -> Result<(), Error> {
-    if request.is_of_lower_role() && record.asset.source == AssetSource::Call {
-        let message = "the recording of a call needs the role admin";
+    if request.is_of_lower_role()
+        && matches!(record.asset.source, AssetSource::Call | AssetSource::Task)
+    {
+        let message = "the recording of a call, or the result of a task, needs the role admin";
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }
     Ok(())

@@ -7,6 +7,7 @@ use tokio::sync::watch;
 use super::{
     KeyGrant, KeySet, Keys, Token, VideoGrant,
     claims::{ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM},
+    lineage::{BREAKOUT_CLAIM, LINEAGE_CLAIM},
 };
 
 /// Most key sets whose derived secrets are accepted. Each costs a forged token one more HMAC.
@@ -90,11 +91,13 @@ impl Token {
     #[must_use]
     pub fn for_room_only(&self) -> Self {
         let room = self.video.as_ref().and_then(|video| video.room.clone());
-        let age = [ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM].into_iter();
-        let age = age.filter_map(|name| Some((name.to_owned(), self.other.get(name)?.clone())));
+        // What could end this token must end that one too.
+        let ties =
+            [ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM, LINEAGE_CLAIM, BREAKOUT_CLAIM].into_iter();
+        let ties = ties.filter_map(|name| Some((name.to_owned(), self.other.get(name)?.clone())));
         Self {
             nbf: self.nbf,
-            other: age.collect(),
+            other: ties.collect(),
             sub: self.sub.clone(),
             jti: self.jti.clone(),
             kind: self.kind.clone(),

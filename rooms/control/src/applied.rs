@@ -65,6 +65,9 @@ impl Control {
     fn on_room_event(&mut self, event: RoomEvent, is_local: bool) {
         match event {
             RoomEvent::Changed(events) => self.on_changes(events, !is_local),
+            RoomEvent::RightsChanged { meeting, bearer } => {
+                self.calls.rights_changed(&meeting, bearer);
+            }
             RoomEvent::EgressChanged(room) => {
                 if let Some(room) = self.rooms().room(&room) {
                     self.notifications.room(room);

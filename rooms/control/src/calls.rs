@@ -44,10 +44,6 @@ impl Control {
             Call::Ready => {
                 let _ = reply.send(self.readiness());
             }
-            Call::CheckToken { room, identity, token } => {
-                let checked = self.check_token(&room, &identity, Some(&token));
-                let _ = reply.send(checked.map(|()| Answer::Done));
-            }
             // For reads the gateway has waited for the log, whose events this loop may not have
             // handled yet.
             Call::ListRooms { names } => {
@@ -81,10 +77,22 @@ impl Control {
             Call::RemoveParticipant { room, identity, revoke_before_s } => {
                 // A join whose events still wait here would keep its token.
                 self.drain_log();
+                let room = self.room_within_meeting(room, &identity);
                 self.remove(room, identity, revoke_before_s, reply);
             }
             call => self.on_changing_call(call, reply),
         }
+    }
+
+    /// The room itself, unless somebody is only in another room of its meeting.
+    fn room_within_meeting(&self, room: RoomName, identity: &Identity) -> RoomName {
+        let is_there = self.rooms().participant(&room, identity).is_some();
+        if is_there || self.log.level() < Level::RELEASE_0_4 {
+            return room;
+        }
+        let state = self.log.state();
+        let elsewhere = state.doors.of(&room).and_then(|door| door.participant(&state, identity));
+        elsewhere.map_or_else(|| room.clone(), |(other, _)| other.clone())
     }
 
     /// Revokes tokens first, so that the removed participant cannot rejoin. If they cannot be
@@ -311,7 +319,6 @@ fn participant_call(call: Call) -> Option<(Command, PendingAnswer)> {
         | Call::DeleteRoom { .. }
         | Call::UpdateRoomMetadata { .. }
         | Call::Ready
-        | Call::CheckToken { .. }
         | Call::ListRooms { .. }
         | Call::ListParticipants { .. }
         | Call::Participant { .. }

@@ -18,6 +18,8 @@ pub enum OpenRoomEvent {
     Opened(LiveChatId),
     /// A moderator removed a participant.
     Removed(LiveChatId, Identity),
+    /// Tokens for the meeting of this room may have ended: those of one bearer, or any.
+    RightsChanged(RoomName, Option<Identity>),
 }
 
 /// The open rooms of the cluster, as this node sees them. Cheap to clone.
@@ -65,6 +67,16 @@ impl OpenRooms {
         let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
         self.state().events.push(OpenRoomEvent::Removed(room, identity.clone()));
         self.0.changed.notify_one();
+    }
+
+    /// Tokens for the meeting of a room may have ended.
+    pub fn rights_changed(&self, room: &RoomName, bearer: Option<Identity>) {
+        let event = OpenRoomEvent::RightsChanged(room.main_room().into(), bearer);
+        let mut state = self.state();
+        if state.events.last() != Some(&event) {
+            state.events.push(event);
+            self.0.changed.notify_one();
+        }
     }
 
     /// Replaces the set of open rooms after events were missed.

@@ -32,6 +32,13 @@ pub enum RoomEvent {
     Changed(Vec<room::Event>),
     /// An egress of the room changed: participants see whether they are watched.
     EgressChanged(RoomName),
+    /// Tokens for a meeting may have ended, or give something else now.
+    RightsChanged {
+        /// Its main room.
+        meeting: RoomName,
+        /// Whose tokens; `None`: anybody's.
+        bearer: Option<Identity>,
+    },
     /// The ingress of this participant was changed or deleted: it must leave.
     Dismissed(ParticipantSid),
     /// A data message for every participant of a room; see [`announce`].
@@ -80,7 +87,10 @@ impl Domain for Rooms {
 
         let in_destinations =
             events.split_off(events.partition_point(|event| event.room == command.room));
+        let of_outer_command =
+            core::mem::replace(&mut tx.sets_permission, sets_permission(&command));
         commit(tx, &command.room, events);
+        tx.sets_permission = of_outer_command;
         for events in in_destinations.chunk_by(|a, b| a.room == b.room) {
             if let Some(first) = events.first() {
                 commit(tx, &first.room, events.to_vec());
@@ -182,6 +192,13 @@ fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::Event>) {
         (domain.follow)(tx, &events);
     }
     tx.emit::<Rooms>(vec![RoomEvent::Changed(events)]);
+}
+
+const fn sets_permission(command: &Command) -> bool {
+    matches!(
+        command.action,
+        Action::Participant { action: ParticipantAction::SetPermission { .. }, .. }
+    )
 }
 
 /// The participants without media whom a command may remove. The event of a departure does not say

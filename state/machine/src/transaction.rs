@@ -25,6 +25,8 @@ pub struct Transaction<'a> {
     pub(crate) context: Option<String>,
     /// Of the participants that a room command may remove, those whose media has not come up.
     pub(crate) connecting: Vec<ParticipantSid>,
+    /// The room command whose events are followed sets a permission, which they do not say.
+    pub(crate) sets_permission: bool,
     /// The data blobs of a participant who is moved, between its departure and its join.
     pub(crate) moving_data_blobs: Vec<DataBlob>,
     state: &'a mut Arc<State>,
@@ -57,6 +59,7 @@ impl<'a> Transaction<'a> {
             batch,
             context: None,
             connecting: Vec::new(),
+            sets_permission: false,
             moving_data_blobs: Vec::new(),
             state,
             is_state_changed: false,

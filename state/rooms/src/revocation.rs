@@ -26,8 +26,8 @@ use crate::{
 /// Most identities whose tokens are refused, over all rooms, apart from the reserve. Below
 /// [`Level::STORE`], the first to end is forgotten beyond it.
 pub const REVOCATIONS_MAX: usize = 32_768;
-/// Most of one room. Absent identities, which a host can make up, get half of it, so that a host
-/// cannot prevent its own removal that way.
+/// Most of one room with its breakout rooms. Absent identities, which a host can make up, get half
+/// of it, so that a host cannot prevent its own removal that way.
 pub const REVOCATIONS_OF_ROOM_MAX: usize = 4_096;
 /// When other rooms have used up [`REVOCATIONS_MAX`], a room may still revoke the tokens of its
 /// participants, and those of absent identities while it has fewer revocations than this.
@@ -59,6 +59,8 @@ pub(crate) struct Revocations {
     ends: SharedSet<(LogTime, Key)>,
     /// How many each room has; derived from `all`.
     counts: SharedMap<RoomName, usize>,
+    /// The same for each room together with its breakout rooms.
+    counts_of_meetings: SharedMap<RoomName, usize>,
 }
 
 impl Revocations {
@@ -95,28 +97,28 @@ impl Revocations {
         events
     }
 
-    /// How many revocations of all rooms, and of one, have not ended.
-    fn in_force(&self, now: LogTime, room: &RoomName) -> (usize, usize) {
+    /// How many revocations of all rooms, and of one, have not ended. A host can open any number of
+    /// breakout rooms, so they count with their main room.
+    fn in_force(&self, now: LogTime, level: Level, room: &RoomName) -> (usize, usize) {
+        let is_by_meeting = level >= Level::RELEASE_0_4;
+        let counts = if is_by_meeting { &self.counts_of_meetings } else { &self.counts };
+        let owner =
+            |room: &RoomName| if is_by_meeting { room.main_room().into() } else { room.clone() };
+        let own: RoomName = owner(room);
+
         let mut of_all = self.all.len();
-        let mut of_room = self.count(room);
+        let mut of_room = counts.get(&own).copied().unwrap_or(0);
         for (_, (ended_in, _)) in self.ends.iter().take_while(|(end, _)| *end <= now) {
             of_all -= 1;
-            of_room -= usize::from(ended_in == room);
+            of_room -= usize::from(owner(ended_in) == own);
         }
         (of_all, of_room)
-    }
-
-    fn count(&self, room: &RoomName) -> usize {
-        self.counts.get(room).copied().unwrap_or(0)
     }
 
     fn set(&mut self, key: Key, revocation: Revocation) {
         match self.all.insert(key.clone(), revocation) {
             Some(old) => self.ends.remove(&(old.until, key.clone())),
-            None => {
-                let count = self.count(&key.0) + 1;
-                self.counts.insert(key.0.clone(), count);
-            }
+            None => self.change_counts(&key.0, |count| count + 1),
         }
         self.ends.insert((revocation.until, key));
     }
@@ -124,10 +126,18 @@ impl Revocations {
     fn remove(&mut self, end: LogTime, key: &Key) {
         self.ends.remove(&(end, key.clone()));
         self.all.remove(key);
-        match self.count(&key.0) {
-            0 | 1 => self.counts.remove(&key.0),
-            count => self.counts.insert(key.0.clone(), count - 1),
-        };
+        self.change_counts(&key.0, |count| count.saturating_sub(1));
+    }
+
+    fn change_counts(&mut self, room: &RoomName, change: fn(usize) -> usize) {
+        let meeting = RoomName::from(room.main_room());
+        for (counts, owner) in [(&mut self.counts, room), (&mut self.counts_of_meetings, &meeting)]
+        {
+            match change(counts.get(owner).copied().unwrap_or(0)) {
+                0 => counts.remove(owner),
+                count => counts.insert(owner.clone(), count),
+            };
+        }
     }
 }
 
@@ -161,7 +171,7 @@ impl Rooms {
         if self.revocations.all.contains_key(&(room.clone(), identity.clone())) {
             return Ok(());
         }
-        let (of_all, of_room) = self.revocations.in_force(now, room);
+        let (of_all, of_room) = self.revocations.in_force(now, level, room);
 
         let is_present = self.participant(room, identity).is_some();
         let limit = if is_present { REVOCATIONS_OF_ROOM_MAX } else { REVOCATIONS_OF_ROOM_MAX / 2 };

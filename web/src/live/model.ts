@@ -79,7 +79,9 @@ export function runs(mix: Mix | undefined): mix is Mix {
 
 /** Whether an egress runs only to record. */
 export function onlyRecords(mix: Mix | undefined): boolean {
-  return runs(mix) && mix.spec?.onAir === false && (mix.targets ?? []).length === 0;
+  // The page of 0.3.0 marked it by the names of its files.
+  const isOffAir = mix?.spec?.onAir === false || mix?.spec?.recording?.names === RECORDING_ALONE_NAMES;
+  return runs(mix) && isOffAir && (mix.targets ?? []).length === 0;
 }
 
 /** Whether to say that the room is live. `mix` is what a host knows. */

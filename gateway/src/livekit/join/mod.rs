@@ -163,6 +163,7 @@ async fn join(
         let joined = span.as_parent().scope(asked).await;
         let joined = joined.inspect_err(|refusal| span.fail(refusal.code.name()))?;
         span.set("stoa.participant", &joined.participant.sid);
+        visit.check_after_join(&shared).await?;
         tracing::info!(room = %visit.room, identity = %visit.identity, participant = %joined.participant.sid, "participant joined");
         // The room may have closed since the first call, and lost its dispatches.
         let dispatched =
@@ -236,7 +237,23 @@ impl AuthorizedJoin {
     /// A resume is not asked: its participant is inside.
     async fn pass_door(&mut self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
         let address = address(&parts.extensions);
-        shared.pass_door(&self.room, &self.identity, &mut self.caller.0.grant, address).await
+        shared.pass_door(&self.room, &self.identity, &mut self.caller.0.grant, address).await?;
+        // The node has caught up for the door, and may know of a removal now.
+        shared.authenticator.check_not_revoked(&self.caller)
+    }
+
+    /// A removal that reached the log just before the join has found nobody to remove.
+    async fn check_after_join(&self, shared: &GatewayState) -> Result<(), Error> {
+        let Err(lapse) = shared.authenticator.check_not_revoked(&self.caller) else {
+            return Ok(());
+        };
+        let removal = node_api::Call::RemoveParticipant {
+            room: self.room.clone(),
+            identity: self.identity.clone(),
+            revoke_before_s: None,
+        };
+        let _may_be_gone = shared.rooms.call(removal).await;
+        Err(lapse)
     }
 
     fn join(

@@ -31,7 +31,7 @@ fn answer(call: &Call) -> Result<Answer, NodeError> {
         Call::CreateRoom { room, .. } | Call::UpdateRoomMetadata { room, .. } => {
             Answer::Room(testing::room(room.as_str()))
         }
-        Call::Ready | Call::CheckToken { .. } => Answer::Done,
+        Call::Ready => Answer::Done,
         Call::ListRooms { .. } => Answer::Rooms(vec![testing::room("a")]),
         Call::DeleteRoom { .. }
         | Call::RemoveParticipant { .. }

@@ -103,9 +103,17 @@ async fn assign(
         return Err(Error::GrantMissing("roomAdmin"));
     }
 
-    let source = door.participant(&api.log.state(), &identity).map(|(room, _)| room.clone());
-    if let Some(room) = source {
-        call_unless_gone(&api, Call::MoveParticipant { room, identity, destination }).await?;
+    // A second tab would otherwise stay in the former room.
+    let state = api.log.state();
+    let sources: Vec<RoomName> =
+        door.sessions(&state, &identity).map(|(room, _)| room.clone()).collect();
+    for room in sources.into_iter().filter(|room| *room != destination) {
+        let call = Call::MoveParticipant {
+            room,
+            identity: identity.clone(),
+            destination: destination.clone(),
+        };
+        call_unless_gone(&api, call).await?;
     }
     Ok(Json(pb::Done {}))
 }

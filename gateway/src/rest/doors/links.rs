@@ -84,6 +84,7 @@ async fn create(
     let now_s = api.clock.now().as_secs();
     let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller));
     let link = role.link(room.as_str(), issue_time_s(&api, &room, role), expires_at);
+    let link = link.with_lineage(&api.authenticator.lineage_from(caller)?);
     let token = sign(&api, &caller.key, &link)?;
 
     let page = own_url("http", &request.parts.headers);
@@ -130,6 +131,8 @@ async fn knock(
     let name = if may_name && !name.is_empty() { name } else { caller.grant.name.clone() };
 
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
+    // Before the door is asked, so that a removal in between ends the new token.
+    let lineage = role.map(|_| api.authenticator.lineage_from(caller)).transpose()?;
     let standing = api.standing(&room, &identity, is_host).await?;
     let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };
     if cancel {
@@ -139,16 +142,18 @@ async fn knock(
         return Ok(Json(pb::DoorAnswer { state: "cancelled".to_owned(), ..answer }));
     }
 
-    let is_removed = role.is_some() && !standing.is_admitted && was_removed(&api, &room, &identity);
+    let is_undecided = !standing.is_admitted && standing.verdict != Verdict::Denied;
+    let is_removed = role.is_some() && is_undecided && was_removed(&api, &room, &identity);
     let verdict = if is_removed { Verdict::Removed } else { standing.verdict };
     let from = address(&request.parts.extensions);
     api.keep_waiting(&room, &identity, &name, verdict, from).await?;
 
     if let Some(role) = role.filter(|_| verdict == Verdict::Enter) {
-        let revoked = api.log.state().rooms.revoked_tokens(&room, &identity);
+        let revoked = api.log.state().revoked_tokens(&room, &identity);
         let now_s = api.clock.now().as_secs();
         let mut token = role.bearer_token(caller, &room, &identity, revoked, now_s);
         token.name = (!name.is_empty()).then_some(name);
+        let token = token.with_lineage(&lineage.unwrap_or_default());
         answer.token = sign(&api, &caller.key, &token)?;
     }
     Ok(Json(pb::DoorAnswer { state: state_name(verdict).to_owned(), ..answer }))
@@ -157,7 +162,7 @@ async fn knock(
 /// All bearers of a link are one caller, so knocks are limited by their address.
 async fn read_knock(api: &GatewayState, request: Request) -> Result<RestRequest, Error> {
     let (parts, fields, canonical) = object(request).await?;
-    let caller = api.authenticator.authenticate(&parts)?;
+    let caller = api.authenticator.at_door().authenticate(&parts)?;
     caller.grant.room.as_ref().ok_or(Error::GrantMissing("room"))?;
 
     let bucket = format!("knock {}", network_of(address(&parts.extensions)));
@@ -188,8 +193,10 @@ fn bearer_of_link(
 /// tokens, and a link would give a new one at once.
 fn was_removed(api: &GatewayState, room: &RoomName, identity: &Identity) -> bool {
     let state = api.log.state();
-    let removed_at_s = state.rooms.revoked_tokens(room, identity).issued_before_s;
-    state.rooms.room(room).is_some_and(|room| removed_at_s > room.created_at.as_secs())
+    let Some(opened_at) = state.rooms.room(room).map(|room| room.created_at) else { return false };
+    let ended_at = state.standing(room, identity).and_then(|standing| standing.ended_at);
+    ended_at >= Some(opened_at)
+        || state.rooms.revoked_tokens(room, identity).issued_before_s > opened_at.as_secs()
 }
 
 /// The date of a link that is made now. It lies behind the last revocation, which reaches into the

@@ -13,6 +13,7 @@ use platform_http::{
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
+    level::Level,
     room::{
         self, Participant,
         command::{Action as RoomAction, RevokedTokens},
@@ -111,6 +112,7 @@ async fn decide(
     if let Some((_, participant)) = latest
         && admitted == Some(false)
         && !other_rooms.is_empty()
+        && api.log.level() < Level::RELEASE_0_4
     {
         revoke_earlier_tokens(&api, &other_rooms, participant).await?;
     }
@@ -141,8 +143,12 @@ fn enforcement(
     })
 }
 
-/// A host who is kept out may still have a token that is not revoked.
-async fn require_host(api: &GatewayState, caller: &Caller, room: &RoomName) -> Result<(), Error> {
+/// The door may keep a host out by a decision from before the cluster had standings.
+pub(super) async fn require_host(
+    api: &GatewayState,
+    caller: &Caller,
+    room: &RoomName,
+) -> Result<(), Error> {
     caller.require_room_admin(room)?;
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
@@ -155,8 +161,8 @@ async fn require_host(api: &GatewayState, caller: &Caller, room: &RoomName) -> R
     }
 }
 
-/// A removal revokes tokens for one room, and leaves those for the rooms that somebody was in
-/// before.
+/// Without standings, a removal revokes tokens for one room, and leaves those for the rooms that
+/// somebody was in before.
 async fn revoke_earlier_tokens(
     api: &GatewayState,
     rooms: &[&RoomName],

@@ -49,14 +49,15 @@ impl NewEgress<'_> {
         };
 
         let is_repeated = state.egresses.egress(self.id).is_some();
-        if !is_on_air && newest.runs() && !is_repeated {
+        let last_broadcast = earlier().find(|egress| egress.is_broadcast()).filter(|_| is_on_air);
+        // Its name must not be submitted: a stop that comes first would hand it to this one.
+        let rival = if is_on_air { last_broadcast } else { Some(newest) };
+        if let Some(rival) = rival.filter(|rival| rival.runs() && !is_repeated) {
             return Err(
-                NodeError::from(Reject::AlreadyLive { stream: newest.stream.clone() }).into()
+                NodeError::from(Reject::AlreadyLive { stream: rival.stream.clone() }).into()
             );
         }
 
-        // The state machine refuses the name of one that still runs.
-        let last_broadcast = earlier().find(|egress| egress.is_broadcast()).filter(|_| is_on_air);
         let name = match last_broadcast.filter(|last| last.runs() || self.resumes(last)) {
             Some(last) => last.stream.clone(),
             None => self.name_after(api, newest)?,

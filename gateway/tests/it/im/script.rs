@@ -82,21 +82,14 @@ pub(crate) fn token(user: &str, claim: &str) -> String {
 
 impl World {
     pub(crate) async fn start(script: Script) -> Self {
-        let (requests_in, requests) = mpsc::channel(64);
-        tokio::spawn(revoke_no_token(requests));
+        let (requests_in, _) = mpsc::channel(1);
         let config = Config { keys: keys(), ..Config::default() };
         let now = || LogTime(NOW_S * 1000);
         let log = LogClient::in_memory(NodeId(1), now);
         let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let (asks_in, asks) = mpsc::channel(1024);
         let (notices, notices_out) = mpsc::channel(1024);
-        let chat = Chat::new(
-            &gateway.state().api,
-            gateway.state().rooms.clone(),
-            script.config.clone(),
-            asks_in,
-            Mint::system(),
-        );
+        let chat = Chat::new(&gateway.state().api, script.config.clone(), asks_in, Mint::system());
         tokio::spawn(chat.clone().run(notices_out));
         let changes = Changes::default();
         tokio::spawn(node(asks, notices.clone(), script, Arc::clone(&changes)));
@@ -334,14 +327,4 @@ pub(crate) fn text(conversation: &str, text: &str) -> client_frame::Body {
         content: Some(pb::Content { kind: Some(kind) }),
         options: None,
     })
-}
-
-/// The rooms' side of the node, where no token is revoked.
-async fn revoke_no_token(mut requests: mpsc::Receiver<rooms_signal::node_api::Request>) {
-    use rooms_signal::node_api::{Answer, Call, Request};
-    while let Some(request) = requests.recv().await {
-        if let Request::Api { call: Call::CheckToken { .. }, reply } = request {
-            let _ = reply.send(Ok(Answer::Done));
-        }
-    }
 }

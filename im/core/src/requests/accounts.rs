@@ -154,7 +154,7 @@ fn kept_parts(set: &pb::ProfileSet) -> BTreeMap<String, FieldPart> {
 
 /// An empty value removes a custom field, and so does an empty object.
 fn is_removal(field: &pb::CustomField) -> bool {
-    field.value.as_ref().map_or(field.visibility.is_none(), String::is_empty)
+    field.value.as_ref().map_or_else(|| field.visibility.is_none(), String::is_empty)
 }
 
 fn profile_change(set: pb::ProfileSet) -> Result<ProfileChange, Error> {

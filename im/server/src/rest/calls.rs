@@ -2,18 +2,18 @@
 
 use axum::{Json, extract::State};
 use im_core::{requests, wire::pb};
-use platform_auth::Token;
+use platform_auth::{Token, lineage::Lineage};
 use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
     id::RoomName,
-    im::{self, ConversationId, MessageOptions, Reply, Role, Sequence, UserId, command::Send},
+    im::{self, ConversationId, MessageOptions, Reply, Sequence, UserId, command::Send},
 };
 use state_chat::ChatRows;
 use state_machine::chat_invitations::{
-    ChatInvitations, Command,
+    ChatInvitations, Command, callers,
     calls::{self, Action, Call, RINGING_MEMBERS_MAX, ROOM_PREFIX},
 };
 use tokio::time::Instant;
@@ -197,22 +197,20 @@ async fn room_token(chat: &Chat, call: &Call, user: UserId) -> Result<Token, Err
 
     let conversation = call.conversation.clone();
     let now = chat.shared.log.log_time();
+    // Before the rows, so that whatever puts the user out later also ends the token.
+    let seen = chat.shared.log.state().standings.last_ending();
     let standing = chat.shared.log.read(move |rows| {
-        let rows = ChatRows(rows);
-        let are_all_muted = rows.head(&conversation).is_some_and(|head| head.muted);
-        let is_muted = rows.member(&conversation, &user).is_none_or(|member| {
-            member.muted_until > now || (are_all_muted && member.role == Role::Member)
-        });
-        let name = rows.profile(&user).map(|profile| profile.name).filter(|name| !name.is_empty());
-        (name.unwrap_or_else(|| user.to_string()), is_muted)
+        let permission = callers::permission(rows, now, &conversation, &user)?;
+        let name = ChatRows(rows).profile(&user).map(|profile| profile.name);
+        Some((name.filter(|name| !name.is_empty()).unwrap_or_else(|| user.to_string()), permission))
     });
-    let (name, is_muted) = standing.await?;
+    let (name, permission) = standing.await?.ok_or(Error::NotFound)?;
 
     token.name = Some(name);
     if let Some(video) = &mut token.video {
-        video.can_update_own_metadata = Some(true);
-        video.can_publish = Some(!is_muted);
-        video.can_publish_data = Some(!is_muted);
+        video.can_update_own_metadata = Some(permission.can_update_metadata);
+        video.can_publish = Some(permission.can_publish);
+        video.can_publish_data = Some(permission.can_publish_data);
     }
-    Ok(token)
+    Ok(token.with_lineage(&Lineage { seen, ..Lineage::default() }))
 }

@@ -72,7 +72,14 @@ fn an_older_client_sets_a_rule_to_zero_only_by_a_copy_of_the_rules_without_it() 
         };
 
         for (rule, value) in all.as_object().unwrap() {
-            assert_eq!(after(&json!({ rule: value }), false).await, all, "only {rule}");
+            let mut expected = all.clone();
+            // That is also how such a client closes the history of a group whose other rules are
+            // zero.
+            expected
+                .as_object_mut()
+                .unwrap()
+                .retain(|own, _| rule != "membersMax" || own != "openHistory");
+            assert_eq!(after(&json!({ rule: value }), false).await, expected, "only {rule}");
         }
         for rule in ["join", "invite", "openHistory", "retentionMs"] {
             let mut copy = all.clone();

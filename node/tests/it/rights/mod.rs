@@ -2,7 +2,9 @@
 //! the limits of callers.
 
 mod blocks;
+mod calls;
 mod keys;
+mod meeting;
 mod rate_limits;
 mod refused_requests;
 mod revocation;

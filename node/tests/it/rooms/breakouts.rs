@@ -79,6 +79,31 @@ fn a_host_who_is_removed_in_a_breakout_room_cannot_return_with_another_token_of_
     });
 }
 
+#[test]
+fn a_permission_and_a_removal_reach_both_tabs_of_a_guest() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [pupil] = LinkBearer::invite(&node, "guest", ["pupil-1"]).await;
+        let first_tab = pupil.enter(&node).await;
+        let identity = first_tab.participant()["identity"].take();
+        let [red, _] = open_breakouts(&node).await;
+        move_to(&node.room_admin(HALL), string(&identity), &red).ok().await;
+        let _second_tab = pupil.enter(&node).await;
+        let call = |method: &str, room: &str, mut fields: Value| {
+            fields["room"] = room.into();
+            fields["identity"] = identity.clone();
+            node.room_admin(room).twirp(&format!("RoomService/{method}"), fields).ok()
+        };
+
+        call("UpdateParticipant", HALL, json!({ "permission": { "canSubscribe": true } })).await;
+        let in_red = call("GetParticipant", &red, json!({})).await;
+        assert_ne!(in_red["permission"]["canPublish"], true);
+
+        call("RemoveParticipant", HALL, json!({})).await;
+        assert_eq!(present(&node, &red, "name").await, NOBODY);
+    });
+}
+
 /// Nothing has revoked the token of somebody who was absent.
 #[test]
 fn a_host_who_was_kept_out_while_absent_neither_joins_nor_admits_itself() {

@@ -33,6 +33,22 @@ fn a_link_expires_on_the_second() {
 }
 
 #[test]
+fn a_token_ends_with_the_expiry_of_its_link_unless_its_holder_has_joined() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let link = manage(&node, "POST", "invite-links", json!({ "validFor": 5 })).await;
+        let bearer = |name| LinkBearer { link: string(&link["token"]).to_owned(), name };
+        let used = bearer("pupil-1").knock(&node).await;
+        let unused = bearer("pupil-2").knock(&node).await;
+        SignalSocket::join(&node, string(&used["token"])).await.leave("CLIENT_INITIATED").await;
+
+        pass(70 * SECOND).await;
+        assert_eq!(refusal(&node, string(&unused["token"])).await, "TokenExpired");
+        SignalSocket::join(&node, string(&used["token"])).await;
+    });
+}
+
+#[test]
 fn a_mute_outlasts_a_new_token_from_the_same_link() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

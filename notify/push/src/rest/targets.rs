@@ -51,7 +51,9 @@ pub(super) async fn put(
     let known = id.clone();
     let present = read(&service, move |rows| push::target(rows, &known)).await?;
     let present = present.map(|target| to_spec(target.address));
-    if let Some(present) = present.filter(|present| is_same_kind(&spec, present)) {
+    // The SDKs register a device whole, and leave out what is false or empty.
+    let is_whole = spec.kind != 0 && !(spec.token.is_empty() && spec.endpoint.is_empty());
+    if let Some(present) = present.filter(|present| !is_whole && is_same_kind(&spec, present)) {
         spec = request.body_over(&present)?;
     }
 

@@ -34,7 +34,10 @@ impl GroupRulesChange {
     /// The rules after the change.
     #[must_use]
     pub fn applied_to(&self, present: GroupRules) -> GroupRules {
-        let changed = self.over(present);
+        // Rules that were read have a limit of members. Closing the history gives nothing away.
+        let closes_history = self.omits_zeros && self.members_max.is_some();
+        let open_history = self.open_history.or_else(|| closes_history.then_some(false));
+        let changed = Self { open_history, ..*self }.over(present);
         if !self.omits_zeros || changed != present || !self.is_like_a_copy() {
             return changed;
         }

@@ -7,7 +7,7 @@ use proto::{
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::Delivery,
-    room::{Participant, Publication, Room, RoomSettings, command::TokenDates},
+    room::{Participant, Publication, Room, RoomSettings},
 };
 
 /// A call of an administrator or back end.
@@ -22,15 +22,6 @@ pub enum Call {
     },
     /// Whether the node can take new sessions; refused if not. Answer: [`Answer::Done`].
     Ready,
-    /// Whether a room token still holds; refused if it is revoked. Answer: [`Answer::Done`].
-    CheckToken {
-        /// The token's room.
-        room: RoomName,
-        /// The token's identity.
-        identity: Identity,
-        /// When it was issued, and when it expires.
-        token: TokenDates,
-    },
     /// Lists open rooms; empty: all. Answer: [`Answer::Rooms`].
     ListRooms {
         /// The room names.

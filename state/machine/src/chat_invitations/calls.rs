@@ -28,7 +28,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
 
-use super::ChatInvitations;
+use super::{ChatInvitations, callers};
 use crate::{Domain as _, Table, Tick, Transaction, chat::Chat, key};
 
 /// What the names of calls' rooms begin with.
@@ -172,8 +172,7 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
     let Command { conversation, action } = command;
     match &action {
         Action::Start { user, .. } | Action::Answer { user, .. } | Action::Join(user) => {
-            check_member(tx, &conversation, user)?;
-            check_not_blocked(tx, &conversation, user)?;
+            check_may_enter(tx, &conversation, user)?;
         }
         Action::Decline(user) => check_member(tx, &conversation, user)?,
         Action::Check => {}
@@ -196,6 +195,7 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
             outcome: None,
         };
         insert(tx, &call);
+        callers::add(tx, &call.conversation, &call.room, &call.caller);
         let rung = call.ringing.iter().cloned().collect();
         let event = Event { call: call.clone(), rung, settled: Vec::new(), missed: Vec::new() };
         tx.emit::<ChatInvitations>(vec![event]);
@@ -223,6 +223,9 @@ pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, 
         Action::Check => None,
     };
     replace(tx, &before, &call, actor);
+    if let Some(user) = actor.filter(|_| !matches!(action, Action::Decline(_))) {
+        callers::add(tx, &call.conversation, &call.room, user);
+    }
     Ok(call)
 }
 
@@ -323,7 +326,12 @@ fn check_member(rows: &dyn View, id: &ConversationId, user: &UserId) -> Result<(
     ChatRows(rows).member(id, user).map(drop).ok_or(Reject::ConversationNotFound)
 }
 
-fn check_not_blocked(rows: &dyn View, id: &ConversationId, user: &UserId) -> Result<(), Reject> {
+pub(super) fn check_may_enter(
+    rows: &dyn View,
+    id: &ConversationId,
+    user: &UserId,
+) -> Result<(), Reject> {
+    check_member(rows, id, user)?;
     let peer = id.pair().and_then(|pair| pair.other(user));
     let is_blocked = peer.is_some_and(|peer| ChatRows(rows).has_blocked(peer, user));
     if is_blocked { Err(Reject::Blocked) } else { Ok(()) }
@@ -356,7 +364,10 @@ fn replace(tx: &mut Transaction<'_>, before: &Call, call: &Call, actor: Option<&
     remove(tx, before);
     match call.outcome {
         None => insert(tx, call),
-        Some(outcome) => write_outcome(tx, call, outcome),
+        Some(outcome) => {
+            callers::clear(tx, &call.conversation);
+            write_outcome(tx, call, outcome);
+        }
     }
 
     let silenced = before.ringing.difference(&call.ringing).cloned();

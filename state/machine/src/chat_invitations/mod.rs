@@ -1,5 +1,6 @@
 //! Invitations between chat users: to a call in a conversation, and by link into a group.
 
+pub mod callers;
 pub mod calls;
 pub mod links;
 #[cfg(test)]
@@ -48,6 +49,9 @@ impl Domain for ChatInvitations {
     }
 
     fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
+        if tx.level >= Level::RELEASE_0_4 {
+            callers::follow_chat(tx, change.events);
+        }
         links::follow_chat(tx, change);
     }
 

@@ -9,7 +9,11 @@ use proto::{
 };
 
 use super::{Breakout, Door, announce_change, check_length, check_open, visitors};
-use crate::{Domain, Transaction, rooms::Rooms};
+use crate::{
+    Domain, Transaction, ingress,
+    rooms::Rooms,
+    standing_table::{self, Share},
+};
 
 /// Most breakout rooms of one room.
 pub const BREAKOUTS_MAX: usize = 50;
@@ -61,13 +65,29 @@ pub(super) fn assign(
 
     let mut visitor = visitors::visitor(tx, door, identity);
     visitor.breakout = (*destination != door.room).then(|| destination.clone());
-    visitors::remember(tx, door, &visitor)
+    visitors::check_room_for_standing(tx, door, identity)?;
+    visitors::remember(tx, door, &visitor)?;
+    standing_table::change(tx, &door.room, identity, Share::Removal, |standing| {
+        standing.breakout = visitor.breakout;
+    });
+    Ok(())
 }
 
 pub(super) fn close(tx: &mut Transaction<'_>, door: &mut Door) {
     // Afterwards, announcements no longer reach those who are still in a breakout room.
     announce_change(tx, door);
-    door.breakouts.clear();
+    end(tx, door);
+}
+
+/// Takes the breakout rooms off the list, and ends what would otherwise outlast them.
+pub(super) fn end(tx: &mut Transaction<'_>, door: &mut Door) -> Vec<Breakout> {
+    let ended = core::mem::take(&mut door.breakouts);
+    let rooms: Vec<&RoomName> = ended.iter().map(|breakout| &breakout.room).collect();
+    ingress::end_with_breakouts(tx, &rooms);
+    if !ended.is_empty() {
+        standing_table::announce_change(tx, &door.room, None);
+    }
+    ended
 }
 
 /// Deletes the breakout rooms of a deleted room, which would go on without its hosts' decisions.

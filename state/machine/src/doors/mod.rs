@@ -8,6 +8,7 @@
 //! all its participants dies. After that only the waiting room stays, for the next meeting.
 
 mod breakouts;
+mod room_events;
 #[cfg(test)]
 mod tests;
 mod visitors;
@@ -30,6 +31,7 @@ pub use self::{
 use crate::{
     Domain, Tick, Transaction, door_table, outbox,
     rooms::{RoomEvent, Rooms},
+    standing_table,
 };
 pub use crate::{
     door_model::{
@@ -41,6 +43,9 @@ pub use crate::{
 
 /// Most doors of all rooms.
 pub const DOORS_MAX: usize = 100_000;
+/// Most breakout rooms of one meeting that get a door of their own after their end. A host keeps a
+/// token for each that it has visited.
+pub const STRAY_DOORS_OF_MEETING_MAX: usize = 8;
 /// Doors that expire in one tick at most.
 const EXPIRIES_MAX: usize = 16;
 
@@ -119,7 +124,7 @@ impl Domain for Doors {
                 let message = format!("{DOORS_MAX} rooms have a lock or a waiting room already");
                 return Err(NodeError::new(ErrorCode::TooMany, message));
             }
-            None => Door::new(room),
+            None => new_door(tx, room)?,
         };
 
         match action {
@@ -161,6 +166,9 @@ impl Domain for Doors {
             if is_of_interest && let Some(door) = tx.state().doors.of(&event.room).cloned() {
                 follow_event(tx, door, event);
             }
+            if tx.level >= Level::RELEASE_0_4 {
+                room_events::update_standings(tx, event);
+            }
         }
     }
 
@@ -168,6 +176,21 @@ impl Domain for Doors {
         let due = tick.state.doors.due(tick.now).take(EXPIRIES_MAX);
         due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
     }
+}
+
+fn new_door(tx: &Transaction<'_>, room: RoomName) -> Result<Door, NodeError> {
+    let is_stray = room.main_room() != room.as_str();
+    if is_stray
+        && tx.level >= Level::RELEASE_0_4
+        && tx.state().doors.count_strays(&room) >= STRAY_DOORS_OF_MEETING_MAX
+    {
+        let message = format!(
+            "this breakout room has ended, and {STRAY_DOORS_OF_MEETING_MAX} such rooms of its \
+             meeting have a lock or a waiting room already"
+        );
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+    Ok(Door::new(room))
 }
 
 fn set(
@@ -202,7 +225,7 @@ fn follow_event(tx: &mut Transaction<'_>, mut door: Door, event: &room::Event) {
         EventKind::RoomOpened(_) if is_main_room => door.closed_at = None,
         EventKind::RoomClosed(_, reason) if is_main_room => {
             door.closed_at = Some(tx.at);
-            let breakouts = core::mem::take(&mut door.breakouts);
+            let breakouts = breakouts::end(tx, &mut door);
             if *reason == LeaveReason::RoomDeleted {
                 end_meeting(tx, &mut door);
                 door_table::save(tx, door);
@@ -232,6 +255,7 @@ fn expire(tx: &mut Transaction<'_>, mut door: Door) {
 fn end_meeting(tx: &mut Transaction<'_>, door: &mut Door) {
     door.locked = false;
     visitors::clear(tx, door);
+    standing_table::forget_decisions(tx, &door.room);
 }
 
 /// Tells the participants of a room and of its breakout rooms to look at the door again. All of

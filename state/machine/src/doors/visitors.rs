@@ -12,8 +12,13 @@ use proto::{
 };
 use serde_json::json;
 
-use super::{Admission, Door, Doors, Verdict, Visitor, Waiting, announce_change, check_length};
-use crate::{State, Table, Transaction, key, outbox};
+use super::{
+    Admission, Door, Doors, Verdict, Visitor, Waiting, announce_change, check_length, with_sound,
+};
+use crate::{
+    State, Table, Transaction, key, outbox,
+    standing_table::{self, STANDINGS_OF_MEETING_MAX, Share},
+};
 
 /// Most people in one waiting room.
 pub const WAITING_MAX: usize = 500;
@@ -179,7 +184,20 @@ pub(super) fn decide(
     if let Some(name) = present.or(waiting) {
         visitor.name = name;
     }
+    if admitted == Some(false) {
+        check_room_for_standing(tx, door, identity)?;
+    }
     remember(tx, door, &visitor)?;
+
+    if admitted == Some(false) {
+        standing_table::end(tx, &door.room, identity);
+    }
+    standing_table::change(tx, &door.room, identity, Share::Removal, |standing| {
+        standing.is_kept_out = admitted.map_or(standing.is_kept_out, |admitted| !admitted);
+        if muted == Some(false) {
+            standing.permission = standing.permission.as_ref().map(with_sound);
+        }
+    });
 
     if visitor.admission != before {
         WAITING.remove(tx, &key);
@@ -188,6 +206,23 @@ pub(super) fn decide(
         outbox::on_announcement(tx, &door.room, event, "visitor", &json);
     }
     Ok(())
+}
+
+/// Refuses a decision that would not reach somebody's tokens.
+pub(super) fn check_room_for_standing(
+    tx: &Transaction<'_>,
+    door: &Door,
+    identity: &Identity,
+) -> Result<(), NodeError> {
+    let is_present = door.participant(tx.state(), identity).is_some();
+    let share = if is_present { Share::Removal } else { Share::Decision };
+    if tx.state().standings.has_room(&door.room, identity, share) {
+        return Ok(());
+    }
+    let message = format!(
+        "the meeting, or the cluster, remembers too many people: a meeting has {STANDINGS_OF_MEETING_MAX} at most"
+    );
+    Err(NodeError::new(ErrorCode::TooMany, message))
 }
 
 /// Whoever is inside passes the door. When they leave, they are noted so that they can come back.

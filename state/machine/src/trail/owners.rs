@@ -8,7 +8,7 @@ use super::{Position, Share, Trail};
 use crate::{Table, Transaction, key};
 
 /// An owner of at most this many entries in a share loses none for being the largest.
-pub const ENTRIES_PER_OWNER_MIN: u32 = 1_000;
+pub const ENTRIES_PER_OWNER_MIN: u32 = super::ENTRIES_PER_SHARE_MAX / 10;
 
 /// By [`Position::key`]. Entries from before level 5 have none.
 const OWNERS: Table<String> = Table::of::<Trail>(4);

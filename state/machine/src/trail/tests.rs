@@ -103,13 +103,13 @@ fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
     let count = [&COUNTS.prefix()[..], &[Share::Hosts as u8]].concat();
     full.put(count, table::encode(&ENTRIES_PER_SHARE_MAX));
     replica.rows.write(full);
-    assert_eq!(append_as(&mut replica, "flood", 5_000..5_002), 2);
-    assert_eq!(append_as(&mut replica, "quiet", 6_000..6_001), 1);
+    assert_eq!(append_as(&mut replica, "flood", 15_000..15_002), 2);
+    assert_eq!(append_as(&mut replica, "quiet", 16_000..16_001), 1);
 
     let before = Some(Position { at: LogTime(5), id: 0 });
     assert_eq!(times(&replica, &Filter { before, ..Filter::default() }), [4, 0]);
 
-    replica.at = LogTime(6_000) + RETENTION + EXPIRY_SLACK;
+    replica.at = LogTime(16_000) + RETENTION + EXPIRY_SLACK;
     replica.tick(&[1]);
     for number in 4..=7 {
         assert!(table::Table::<()>::of::<Trail>(number).list(&replica.rows, &[], 1).is_empty());

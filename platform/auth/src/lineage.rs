@@ -1,0 +1,79 @@
+//! What a token that Stoa has signed for a meeting was derived from. It ends with any of that.
+
+use proto::{id::Identity, time::LogTime};
+use serde::{Deserialize, Serialize};
+
+use crate::Token;
+
+/// The claim with a [`Lineage`].
+pub(crate) const LINEAGE_CLAIM: &str = "stoaLineage";
+/// The claim of a token that a move into a breakout room has made.
+pub(crate) const BREAKOUT_CLAIM: &str = "stoaBreakout";
+/// Most sources of a link. Each host who came by a link adds two: that link, and themselves.
+pub const SOURCES_MAX: usize = 32;
+
+/// The sources of a token, all of which belong to its meeting.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Lineage {
+    /// The cluster's last ending of anybody's rights when the token was made. Only later ones
+    /// count against it, so no two clocks are compared.
+    pub seen: LogTime,
+    /// The people and links that it came through, the first one first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sources: Vec<Identity>,
+    /// When the link that gave it expires, in seconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link_exp: Option<u64>,
+    /// The operator who made the first link in the console.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operator: Option<OperatorSource>,
+}
+
+/// An operator as the source of a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct OperatorSource {
+    /// The operator's name.
+    pub name: String,
+    /// When the operator had the rights, in seconds since the Unix epoch.
+    pub since_s: u64,
+}
+
+impl Token {
+    /// `None` for the token of a back end, and for those that 0.3.0 has derived.
+    #[must_use]
+    pub fn lineage(&self) -> Option<Lineage> {
+        Lineage::deserialize(self.other.get(LINEAGE_CLAIM)?).ok()
+    }
+
+    /// The same token with this lineage.
+    #[must_use]
+    pub fn with_lineage(mut self, lineage: &Lineage) -> Self {
+        self.set_lineage(lineage);
+        self
+    }
+
+    /// Whether a move into a breakout room has made it.
+    #[must_use]
+    pub fn is_of_breakout_visit(&self) -> bool {
+        self.flag(BREAKOUT_CLAIM)
+    }
+
+    /// Notes a move within its meeting, or to another, where its sources are unknown.
+    pub(crate) fn note_move(&mut self, is_same_meeting: bool, is_into_breakout: bool) {
+        self.other.remove(BREAKOUT_CLAIM);
+        if is_same_meeting && is_into_breakout {
+            self.other.insert(BREAKOUT_CLAIM.to_owned(), true.into());
+        }
+        if let Some(Lineage { seen, .. }) = self.lineage().filter(|_| !is_same_meeting) {
+            self.set_lineage(&Lineage { seen, ..Lineage::default() });
+        }
+    }
+
+    fn set_lineage(&mut self, lineage: &Lineage) {
+        // Texts and numbers always have a JSON form.
+        let claim = serde_json::to_value(lineage).unwrap_or_default();
+        self.other.insert(LINEAGE_CLAIM.to_owned(), claim);
+    }
+}

@@ -1,0 +1,106 @@
+//! Holds a room's token against the standings of its bearer and of what it was derived from.
+
+use platform_auth::{
+    AuthError, Claims, LEEWAY_S,
+    invite_link::Role,
+    lineage::{Lineage, SOURCES_MAX},
+};
+use proto::{error::ErrorCode, grant::Permission, level::Level};
+use state_machine::{
+    State,
+    standings::{Derivation, Lapse, RoomCredential},
+};
+
+use super::{Authenticator, grants};
+use crate::Error;
+
+impl Authenticator {
+    /// The same for a knock, to which the door itself answers that somebody is kept out.
+    #[must_use]
+    pub fn at_door(&self) -> Self {
+        Self { is_at_door: true, ..self.clone() }
+    }
+
+    /// What the bearer of a token may do in its room now. If Stoa has signed it, a host may have
+    /// changed that since.
+    ///
+    /// # Errors
+    /// As [`Self::check_not_revoked`].
+    pub fn current_permission(&self, claims: &Claims) -> Result<Permission, Error> {
+        self.check_not_revoked(claims)?;
+
+        let state = self.log.state();
+        let person = claims.grant.room.as_ref().zip(claims.identity.as_ref());
+        let standing = person.and_then(|(room, identity)| state.standing(room, identity));
+        let changed = standing.and_then(|standing| standing.permission.as_ref());
+        let changed =
+            changed.filter(|_| claims.grant.room_join && claims.token.lineage().is_some());
+        Ok(changed.unwrap_or(&claims.grant.permission).clone())
+    }
+
+    /// The lineage of a token that is made for a caller, or through the caller's link.
+    ///
+    /// # Errors
+    /// The caller's own token has ended meanwhile, or has come through too many links.
+    pub fn lineage_from(&self, caller: &Claims) -> Result<Lineage, Error> {
+        // An ending between the check and the reading of `seen` would be missed.
+        let state = self.log.state();
+        self.check_standing(&state, caller)?;
+
+        let mut lineage = caller.token.lineage().unwrap_or_default();
+        // This node may be behind the one that has made the caller's token.
+        lineage.seen = lineage.seen.max(state.standings.last_ending());
+        lineage.link_exp = Role::of(caller).map(|_| caller.expires_at_s);
+        if caller.grant.room_join && lineage.sources.len() >= SOURCES_MAX {
+            return Err(Error::TooMany {
+                what: "links and hosts before this one",
+                limit: SOURCES_MAX,
+            });
+        }
+        if caller.grant.room_join || Role::of(caller).is_some() {
+            lineage.sources.extend(caller.identity.clone());
+        }
+        Ok(lineage)
+    }
+
+    pub(super) fn check_standing(&self, state: &State, claims: &Claims) -> Result<(), Error> {
+        let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
+            return Ok(());
+        };
+
+        // Below that level, nothing says who has been in the call, or belongs into which room.
+        let has_standings = self.log.level() >= Level::RELEASE_0_4;
+        // A knock in a link's last second leaves time to join.
+        let has_passed = |at_s: u64| at_s.saturating_add(LEEWAY_S) < self.clock.now().as_secs();
+
+        let lineage = claims.token.lineage();
+        let derivation = lineage.as_ref().map(|lineage| Derivation {
+            seen: lineage.seen,
+            sources: &lineage.sources,
+            has_link_expired: has_standings && lineage.link_exp.is_some_and(has_passed),
+            has_operator_ended: lineage.operator.as_ref().is_some_and(|operator| {
+                state.operators.has_lost_rights_since(&operator.name, operator.since_s)
+            }),
+        });
+        let credential = RoomCredential {
+            room,
+            identity,
+            dates: claims.dates(),
+            may_join: claims.grant.room_join,
+            is_host: claims.grant.room_admin,
+            is_of_breakout_visit: has_standings && claims.token.is_of_breakout_visit(),
+            derivation,
+        };
+
+        match state.check_credential(&credential) {
+            Ok(()) => Ok(()),
+            // A viewer remains a viewer when it is removed from the call.
+            Err(_) if grants::is_viewer_pass(claims) => Ok(()),
+            Err(Lapse::KeptOut) if self.is_at_door => Ok(()),
+            Err(Lapse::KeptOut) => Err(Error::Refused(ErrorCode::AdmissionDenied.into())),
+            Err(Lapse::Removed) if Role::of(claims).is_none() => Err(AuthError::Revoked.into()),
+            Err(Lapse::Removed | Lapse::SourceEnded) => Err(AuthError::LinkEnded.into()),
+            Err(Lapse::LeftBreakout) => Err(AuthError::LeftBreakout.into()),
+        }
+    }
+}

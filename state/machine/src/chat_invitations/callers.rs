@@ -1,0 +1,174 @@
+//! Who has been given a token for the call of a conversation. They keep it only while they may be
+//! in that conversation, and send only while they may write in it.
+
+use alloc::{string::ToString as _, vec::Vec};
+use core::time::Duration;
+
+use proto::{
+    grant::Permission,
+    id::{Identity, RoomName},
+    im::{AccountState, ConversationId, Entity, Event, Role, UserId},
+    level::Level,
+    room::{
+        self, LeaveReason,
+        command::{Action, ParticipantAction},
+    },
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
+
+use super::ChatInvitations;
+use crate::{
+    Domain as _, Table, Transaction, key,
+    rooms::Rooms,
+    standing_table::{self, Share},
+};
+
+/// A call has no hosts and no links, and its tokens last minutes.
+const STANDING_KEPT_FOR: Duration = Duration::from_secs(3_600);
+
+/// By conversation and user.
+const BY_CONVERSATION: Table<Caller> = Table::of::<ChatInvitations>(6);
+/// By user and conversation.
+const BY_USER: Table<Caller> = Table::of::<ChatInvitations>(7);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Caller {
+    conversation: ConversationId,
+    user: UserId,
+    room: RoomName,
+}
+
+/// What a user may do in the call of a conversation. Who is muted in the group only listens.
+/// `None`: the user may not be in it.
+#[must_use]
+pub fn permission(
+    rows: &dyn View,
+    now: LogTime,
+    conversation: &ConversationId,
+    user: &UserId,
+) -> Option<Permission> {
+    super::calls::check_may_enter(rows, conversation, user).ok()?;
+    let rows = ChatRows(rows);
+    let are_all_muted = rows.head(conversation).is_some_and(|head| head.muted);
+    let is_muted = rows.member(conversation, user).is_none_or(|member| {
+        member.muted_until > now || (are_all_muted && member.role == Role::Member)
+    });
+    Some(Permission {
+        can_publish: !is_muted,
+        can_publish_data: !is_muted,
+        can_update_metadata: true,
+        ..Permission::default()
+    })
+}
+
+/// Notes that a user gets a token for a call.
+pub(super) fn add(
+    tx: &mut Transaction<'_>,
+    conversation: &ConversationId,
+    room: &RoomName,
+    user: &UserId,
+) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+    let id = conversation.to_string();
+    let caller =
+        Caller { conversation: conversation.clone(), user: user.clone(), room: room.clone() };
+    BY_CONVERSATION.put(tx, &key(&[&id, user.as_str()]), &caller);
+    BY_USER.put(tx, &key(&[user.as_str(), &id]), &caller);
+    // A mute may have run out, of which no event tells.
+    review(tx, &[caller]);
+}
+
+/// Ends the tokens of a call that has ended. They would open its room again, where nothing that
+/// happens in the conversation could reach them.
+pub(super) fn clear(tx: &mut Transaction<'_>, conversation: &ConversationId) {
+    for caller in of_conversation(tx, conversation) {
+        standing_table::end(tx, &caller.room, &caller.identity());
+        forget(tx, &caller);
+    }
+}
+
+pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[Event]) {
+    for event in events {
+        match event {
+            Event::AccountChanged { user, state, .. } if *state != AccountState::Active => {
+                for caller in BY_USER.list(tx, &key(&[user.as_str()]), usize::MAX) {
+                    put_out(tx, &caller);
+                }
+            }
+            Event::Changed { entity: Entity::Block(blocked), .. } => {
+                let callers = BY_USER.list(tx, &key(&[blocked.as_str()]), usize::MAX);
+                review(tx, &callers);
+            }
+            Event::Left { group, .. }
+            | Event::Dismissed { group }
+            | Event::GroupChanged { group, .. } => {
+                let callers = of_conversation(tx, &ConversationId::Group(group.clone()));
+                review(tx, &callers);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn review(tx: &mut Transaction<'_>, callers: &[Caller]) {
+    for caller in callers {
+        let Caller { conversation, user, .. } = caller;
+        match permission(tx, tx.at, conversation, user) {
+            Some(permission) => update_permission(tx, caller, permission),
+            None => put_out(tx, caller),
+        }
+    }
+}
+
+fn put_out(tx: &mut Transaction<'_>, caller: &Caller) {
+    forget(tx, caller);
+    standing_table::end(tx, &caller.room, &caller.identity());
+    caller.act(tx, ParticipantAction::Leave { reason: LeaveReason::Removed });
+    standing_table::keep_only_for(tx, &caller.room, &caller.identity(), STANDING_KEPT_FOR);
+}
+
+fn update_permission(tx: &mut Transaction<'_>, caller: &Caller, permission: Permission) {
+    let identity = caller.identity();
+    let standing = tx.state().standings.get(&caller.room, &identity);
+    let kept = standing.and_then(|standing| standing.permission.as_ref());
+    // What a back end has changed in the call stays, unless the group has muted the user.
+    if kept.map_or(permission.can_publish, |kept| *kept == permission) {
+        return;
+    }
+
+    standing_table::change(tx, &caller.room, &identity, Share::Decision, |standing| {
+        standing.permission = Some(permission.clone());
+    });
+    caller.act(tx, ParticipantAction::SetPermission { permission });
+}
+
+fn forget(tx: &mut Transaction<'_>, caller: &Caller) {
+    let id = caller.conversation.to_string();
+    BY_CONVERSATION.remove(tx, &key(&[&id, caller.user.as_str()]));
+    BY_USER.remove(tx, &key(&[caller.user.as_str(), &id]));
+    standing_table::keep_only_for(tx, &caller.room, &caller.identity(), STANDING_KEPT_FOR);
+}
+
+fn of_conversation(rows: &dyn View, conversation: &ConversationId) -> Vec<Caller> {
+    BY_CONVERSATION.list(rows, &key(&[&conversation.to_string()]), usize::MAX)
+}
+
+impl Caller {
+    fn identity(&self) -> Identity {
+        self.user.as_str().into()
+    }
+
+    /// Changes the user's participant, if there is one.
+    fn act(&self, tx: &mut Transaction<'_>, action: ParticipantAction) {
+        let identity = self.identity();
+        if tx.state().rooms.participant(&self.room, &identity).is_some() {
+            let action = Action::Participant { identity, sid: None, action };
+            let _is_there = Rooms::apply(tx, room::Command { room: self.room.clone(), action });
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! The standing of each person in a meeting: the one record by which all their tokens are judged.
+//!
+//! A meeting is a room with its breakout rooms. Most people have no record, which means that their
+//! tokens hold. The records are in memory, because every request with a room's token asks for one.
+
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use proto::{
+    grant::Permission,
+    id::{Identity, RoomName},
+    level::Level,
+    room::command::RevokedTokens,
+    store::View,
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+use state_rooms::shared::{SharedMap, SharedSet};
+
+use crate::{
+    Table, Transaction, door_table, key,
+    rooms::{RoomEvent, Rooms},
+};
+
+/// A standing is kept for as long after its last change as an invite link can last.
+const KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
+/// The visit of a guest is kept for as long as a token of theirs can last.
+const VISIT_KEPT_FOR: Duration = Duration::from_secs(7 * 3_600);
+/// Standings that one change forgets at most.
+const EXPIRIES_MAX: usize = 16;
+/// Most standings of one meeting.
+pub const STANDINGS_OF_MEETING_MAX: usize = 32_768;
+/// Most standings of all meetings.
+pub const STANDINGS_MAX: usize = 524_288;
+/// A meeting has room for so many, whatever share of [`STANDINGS_MAX`] the others have taken.
+const RESERVE_OF_MEETING: usize = 64;
+
+/// By meeting and identity.
+const STANDINGS: Table<Standing> = Table::with_tag(door_table::TAG, 3);
+/// One row.
+const LAST_ENDING: Table<LogTime> = Table::with_tag(door_table::TAG, 4);
+
+/// What a person, or an invite link, may still do in a meeting.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Standing {
+    meeting: RoomName,
+    identity: Identity,
+    /// When they were last put out. That ends all that Stoa had derived for them or from them.
+    pub ended_at: Option<LogTime>,
+    /// The tokens that are revoked for the whole meeting, if it had breakout rooms then.
+    pub(crate) revoked: RevokedTokens,
+    /// They have been in the call, and left it after every ending up to this one.
+    pub(crate) inside_until: Option<LogTime>,
+    /// A host keeps them out, whatever token they bring.
+    pub(crate) is_kept_out: bool,
+    /// The breakout room that is open to them.
+    pub(crate) breakout: Option<RoomName>,
+    /// What they may do in the call, instead of what the tokens say that Stoa has signed for them.
+    pub permission: Option<Permission>,
+    kept_until: LogTime,
+}
+
+/// How much of the room for standings a new one may take.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Share {
+    /// Anybody with a link can cause any number of these, and their lack grants nothing.
+    Visit,
+    /// A host can cause any number of these.
+    Decision,
+    /// The rest is kept for putting out those who are in the call.
+    Removal,
+}
+
+/// The standings of all meetings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StandingTable {
+    meetings: SharedMap<RoomName, SharedMap<Identity, Standing>>,
+    /// The first to expire first; derived from `meetings`.
+    expiries: SharedSet<(LogTime, RoomName, Identity)>,
+    last_ending: LogTime,
+}
+
+impl Standing {
+    fn new(meeting: &RoomName, identity: &Identity) -> Self {
+        Self {
+            meeting: meeting.clone(),
+            identity: identity.clone(),
+            ended_at: None,
+            revoked: RevokedTokens::default(),
+            inside_until: None,
+            is_kept_out: false,
+            breakout: None,
+            permission: None,
+            kept_until: LogTime(0),
+        }
+    }
+
+    fn is_blank(&self) -> bool {
+        *self == Self { kept_until: self.kept_until, ..Self::new(&self.meeting, &self.identity) }
+    }
+
+    fn row_key(&self) -> Vec<u8> {
+        key(&[self.meeting.as_str(), self.identity.as_str()])
+    }
+}
+
+impl StandingTable {
+    pub(crate) fn read(rows: &dyn View) -> Self {
+        let last_ending = LAST_ENDING.get(rows, &[]).unwrap_or_default();
+        let mut table = Self { last_ending, ..Self::default() };
+        for standing in STANDINGS.list(rows, &[], usize::MAX) {
+            table.insert(standing);
+        }
+        table
+    }
+
+    /// The standing of an identity in the meeting of this main room.
+    #[must_use]
+    pub fn get(&self, meeting: &RoomName, identity: &Identity) -> Option<&Standing> {
+        self.meetings.get(meeting)?.get(identity)
+    }
+
+    /// The time of the last ending in any meeting. Every later one has a later time.
+    #[must_use]
+    pub const fn last_ending(&self) -> LogTime {
+        self.last_ending
+    }
+
+    /// Whether a standing exists, or there is room for it.
+    pub(crate) fn has_room(&self, meeting: &RoomName, identity: &Identity, share: Share) -> bool {
+        let eighths = match share {
+            Share::Visit => 2,
+            Share::Decision => 6,
+            Share::Removal => 8,
+        };
+        let of_meeting = self.meetings.get(meeting).map_or(0, |standings| standings.len());
+        let has_reserve = share != Share::Visit && of_meeting < RESERVE_OF_MEETING;
+        let of_all_max = if has_reserve { STANDINGS_MAX } else { STANDINGS_MAX / 8 * eighths };
+
+        self.get(meeting, identity).is_some()
+            || (of_meeting < STANDINGS_OF_MEETING_MAX / 8 * eighths
+                && self.expiries.size() < of_all_max)
+    }
+
+    fn insert(&mut self, standing: Standing) {
+        let Standing { meeting, identity, kept_until, .. } = standing.clone();
+        let mut standings = self.meetings.get(&meeting).cloned().unwrap_or_default();
+        standings.insert(identity.clone(), standing);
+        self.meetings.insert(meeting.clone(), standings);
+        self.expiries.insert((kept_until, meeting, identity));
+    }
+
+    fn remove(&mut self, meeting: &RoomName, identity: &Identity) {
+        let Some(standings) = self.meetings.get_mut(meeting) else { return };
+        let Some(standing) = standings.remove(identity) else { return };
+        if standings.is_empty() {
+            self.meetings.remove(meeting);
+        }
+        self.expiries.remove(&(standing.kept_until, standing.meeting, standing.identity));
+    }
+}
+
+/// Changes a standing. Below its level, and beyond its share, nothing happens.
+pub(crate) fn change(
+    tx: &mut Transaction<'_>,
+    meeting: &RoomName,
+    identity: &Identity,
+    share: Share,
+    edit: impl FnOnce(&mut Standing),
+) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+    forget_expired(tx);
+
+    let table = &tx.state().standings;
+    let before = table.get(meeting, identity).cloned();
+    let before = before.unwrap_or_else(|| Standing::new(meeting, identity));
+    let mut standing = before.clone();
+    edit(&mut standing);
+    let is_nothing_new = standing.is_blank() && before.is_blank();
+    if is_nothing_new || !table.has_room(meeting, identity, share) {
+        return;
+    }
+
+    // A host may have made links, which depend on the visit.
+    let is_brief = share == Share::Visit && !identity.as_str().starts_with("host-");
+    let kept_for = if is_brief { VISIT_KEPT_FOR } else { KEPT_FOR };
+    standing.kept_until = before.kept_until.max(tx.at + kept_for);
+
+    if standing.ended_at != before.ended_at {
+        announce_change(tx, meeting, None);
+    } else if share != Share::Visit {
+        announce_change(tx, meeting, Some(identity));
+    }
+    save(tx, standing);
+}
+
+/// Has every node check again what is open with the tokens of one bearer, or of all.
+pub(crate) fn announce_change(
+    tx: &mut Transaction<'_>,
+    meeting: &RoomName,
+    bearer: Option<&Identity>,
+) {
+    let event = RoomEvent::RightsChanged { meeting: meeting.clone(), bearer: bearer.cloned() };
+    tx.emit::<Rooms>([event].into());
+}
+
+/// Puts somebody out: all that was derived for them or from them so far ends.
+pub(crate) fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+
+    let at = tx.at.max(LogTime(tx.state().standings.last_ending.0 + 1));
+    tx.state_mut().standings.last_ending = at;
+    LAST_ENDING.put(tx, &[], &at);
+    change(tx, meeting, identity, Share::Removal, |standing| standing.ended_at = Some(at));
+}
+
+/// Forgets a standing sooner than usual, in a meeting in which nothing that lasts can be derived.
+pub(crate) fn keep_only_for(
+    tx: &mut Transaction<'_>,
+    meeting: &RoomName,
+    identity: &Identity,
+    kept_for: Duration,
+) {
+    if let Some(standing) = tx.state().standings.get(meeting, identity).cloned() {
+        save(tx, Standing { kept_until: tx.at + kept_for, ..standing });
+    }
+}
+
+/// Forgets what holds only until a meeting is over.
+pub(crate) fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    let Some(standings) = tx.state().standings.meetings.get(meeting).cloned() else { return };
+    for before in standings.values() {
+        let standing =
+            Standing { is_kept_out: false, breakout: None, permission: None, ..before.clone() };
+        if standing != *before {
+            save(tx, standing);
+        }
+    }
+}
+
+fn forget_expired(tx: &mut Transaction<'_>) {
+    let expiries = tx.state().standings.expiries.clone();
+    let now = tx.at;
+    for (_, meeting, identity) in expiries.iter().take_while(|due| due.0 <= now).take(EXPIRIES_MAX)
+    {
+        save(tx, Standing::new(meeting, identity));
+    }
+}
+
+fn save(tx: &mut Transaction<'_>, standing: Standing) {
+    tx.state_mut().standings.remove(&standing.meeting, &standing.identity);
+    if standing.is_blank() {
+        STANDINGS.remove(tx, &standing.row_key());
+    } else {
+        STANDINGS.put(tx, &standing.row_key(), &standing);
+        tx.state_mut().standings.insert(standing);
+    }
+}

@@ -1,0 +1,141 @@
+//! Whether a token for a room still holds, by the standings of its bearer and of its sources.
+
+use core::iter;
+
+use proto::{
+    id::{Identity, RoomName},
+    room::command::{RevokedTokens, TokenDates},
+    time::LogTime,
+};
+
+use crate::State;
+pub use crate::standing_table::{STANDINGS_MAX, STANDINGS_OF_MEETING_MAX, Standing, StandingTable};
+
+/// What counts of a verified token that names a room and an identity.
+#[derive(Clone, Copy, Debug)]
+pub struct RoomCredential<'a> {
+    /// The room.
+    pub room: &'a RoomName,
+    /// The bearer.
+    pub identity: &'a Identity,
+    /// Its age.
+    pub dates: TokenDates,
+    /// It is a participant's, as opposed to that of a link, or of a back end that does not join.
+    pub may_join: bool,
+    /// It has `roomAdmin`.
+    pub is_host: bool,
+    /// A move into a breakout room has made it.
+    pub is_of_breakout_visit: bool,
+    /// `None` if a back end has signed it.
+    pub derivation: Option<Derivation<'a>>,
+}
+
+/// What a token that Stoa has signed was derived from.
+#[derive(Clone, Copy, Debug)]
+pub struct Derivation<'a> {
+    /// [`StandingTable::last_ending`] when it was made.
+    pub seen: LogTime,
+    /// The people and links that it came through, the first one first.
+    pub sources: &'a [Identity],
+    /// The operator who made the first of them has lost that right.
+    pub has_operator_ended: bool,
+    /// The link that gave it has expired.
+    pub has_link_expired: bool,
+}
+
+/// Why a token no longer holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lapse {
+    /// Its bearer was put out after it was made.
+    Removed,
+    /// A link or a person that it came through has ended.
+    SourceEnded,
+    /// It is for a breakout room that has ended, or that its bearer has been moved out of.
+    LeftBreakout,
+    /// A host keeps its bearer out.
+    KeptOut,
+}
+
+impl State {
+    /// The main room of a breakout room, and any other room itself.
+    #[must_use]
+    pub fn meeting_of<'a>(&'a self, room: &'a RoomName) -> &'a RoomName {
+        self.doors.of(room).map_or(room, |door| &door.room)
+    }
+
+    /// The standing of an identity in the meeting that a room belongs to.
+    #[must_use]
+    pub fn standing(&self, room: &RoomName, identity: &Identity) -> Option<&Standing> {
+        self.standings.get(self.meeting_of(room), identity)
+    }
+
+    /// The tokens of an identity that are revoked for a room, or for its whole meeting.
+    #[must_use]
+    pub fn revoked_tokens(&self, room: &RoomName, identity: &Identity) -> RevokedTokens {
+        let of_meeting = self.standing(room, identity).map(|standing| standing.revoked);
+        self.rooms.revoked_tokens(room, identity).union(of_meeting.unwrap_or_default())
+    }
+
+    /// Judges a token.
+    ///
+    /// # Errors
+    /// It no longer holds. [`Lapse::KeptOut`] says that nothing else speaks against it.
+    pub fn check_credential(&self, token: &RoomCredential<'_>) -> Result<(), Lapse> {
+        let own = self.standing(token.room, token.identity);
+        let is_revoked = self.revoked_tokens(token.room, token.identity).contains(&token.dates);
+        let has_ended = |derivation: Derivation<'_>| {
+            own.is_some_and(|own| own.ended_at > Some(derivation.seen))
+        };
+        if is_revoked || token.derivation.is_some_and(has_ended) {
+            return Err(Lapse::Removed);
+        }
+
+        if token.derivation.is_some_and(|derivation| self.has_source_ended(token, derivation)) {
+            return Err(Lapse::SourceEnded);
+        }
+        if token.is_of_breakout_visit && !self.is_breakout_open(token, own) {
+            return Err(Lapse::LeftBreakout);
+        }
+        if token.may_join && own.is_some_and(|own| own.is_kept_out) {
+            return Err(Lapse::KeptOut);
+        }
+        Ok(())
+    }
+
+    /// Somebody who has been in the call since a source ended stands on their own, with all that
+    /// they derive: the hosts have seen them, and can remove them.
+    fn has_source_ended(&self, token: &RoomCredential<'_>, derivation: Derivation<'_>) -> bool {
+        let own = self.standing(token.room, token.identity);
+        let has_expired =
+            derivation.has_link_expired && own.is_none_or(|own| own.inside_until.is_none());
+        if has_expired && !self.is_in_meeting(token.room, token.identity) {
+            return true;
+        }
+
+        let mut harmless_until = Some(derivation.seen);
+        for identity in iter::once(token.identity).chain(derivation.sources.iter().rev()) {
+            let standing = self.standing(token.room, identity);
+            let ended_at = standing.and_then(|standing| standing.ended_at);
+            if ended_at > harmless_until {
+                return true;
+            }
+            if self.is_in_meeting(token.room, identity) {
+                return false;
+            }
+            harmless_until = harmless_until.max(standing.and_then(|own| own.inside_until));
+        }
+        derivation.has_operator_ended
+    }
+
+    fn is_breakout_open(&self, token: &RoomCredential<'_>, own: Option<&Standing>) -> bool {
+        let exists = self.meeting_of(token.room) != token.room;
+        let is_assigned = own.is_some_and(|own| own.breakout.as_ref() == Some(token.room));
+        (exists && (token.is_host || is_assigned))
+            || self.rooms.participant(token.room, token.identity).is_some()
+    }
+
+    fn is_in_meeting(&self, room: &RoomName, identity: &Identity) -> bool {
+        let is_in = |room: &RoomName| self.rooms.participant(room, identity).is_some();
+        self.doors.of(room).map_or_else(|| is_in(room), |door| door.rooms().any(is_in))
+    }
+}
