@@ -121,10 +121,7 @@ impl World {
     }
 
     fn change(&mut self, seq: u64, action: MessageAction) {
-        self.chat(
-            Some("bob"),
-            Action::Message { conversation: private(), seq: Sequence(seq), action },
-        );
+        self.chat(None, Action::Message { conversation: private(), seq: Sequence(seq), action });
     }
 
     fn recall(&mut self, seq: u64) {
