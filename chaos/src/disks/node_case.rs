@@ -213,7 +213,9 @@ impl Case<'_> {
         // It may have got a vote, so it must run until it is removed.
         let (id, _) = spare.leadership().await?;
         let id = id.unwrap_or_default().to_string();
-        self.victim.expect(&["cluster", "remove", "--node", &id]).await?;
+        // The victim may stop at any time, to mend itself.
+        let remover = self.sound.first().map_or(&*self.victim, |node| &**node);
+        remover.expect(&["cluster", "remove", "--node", &id]).await?;
         spare.kill().await;
         Ok(())
     }

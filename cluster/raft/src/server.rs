@@ -31,7 +31,7 @@ use tokio::{
 
 use crate::{
     addresses::AddressBook,
-    condition::{NodeCondition, recovery::Recovery},
+    condition::recovery::Recovery,
     error::error_chain,
     group_commit::Submission,
     integrity::checkup::Checkups,
@@ -132,7 +132,7 @@ impl Server {
         match service {
             Service::Heartbeat => {
                 let request = postcard::from_bytes(&request)?;
-                if admits(condition, &request) {
+                if admits(&self.checkups, &request).await {
                     answer(sender, raft.append_entries(request).await).await?;
                 }
             }
@@ -164,14 +164,14 @@ impl Server {
         mut sender: FrameSender,
         receiver: FrameReceiver,
     ) -> Result<(), LinkError> {
-        let condition = Arc::clone(&self.checkups.condition);
-        let requests = stream::unfold((receiver, condition), async |(mut receiver, condition)| {
+        let checkups = Arc::clone(&self.checkups);
+        let requests = stream::unfold((receiver, checkups), async |(mut receiver, checkups)| {
             let request = receiver.receive_value::<AppendEntriesRequest<Types>>().await.ok()??;
-            if !admits(&condition, &request) {
+            if !admits(&checkups, &request).await {
                 sleep(REFUSE_AFTER).await;
                 return None;
             }
-            Some((request, (receiver, condition)))
+            Some((request, (receiver, checkups)))
         });
         let mut answers = std::pin::pin!(self.raft.stream_append(requests));
         while let Some(Ok(answer)) = answers.next().await {
@@ -187,7 +187,9 @@ impl Server {
     ) -> Result<(), LinkError> {
         let Some(vote) = receiver.receive_value::<RaftVote>().await? else { return Ok(()) };
         let condition = &self.checkups.condition;
-        if !condition.admits_leader(stored_vote(&vote), std::iter::empty()) {
+        if !self.checkups.may_follow_when_empty(stored_vote(&vote)).await
+            || !condition.admits_leader(stored_vote(&vote), std::iter::empty())
+        {
             sleep(REFUSE_AFTER).await;
             return Ok(());
         }
@@ -271,7 +273,12 @@ impl Server {
 }
 
 /// Whether raft may see a leader's request.
-fn admits(condition: &NodeCondition, request: &AppendEntriesRequest<Types>) -> bool {
+async fn admits(checkups: &Checkups, request: &AppendEntriesRequest<Types>) -> bool {
+    if !checkups.may_follow_when_empty(stored_vote(&request.vote)).await {
+        return false;
+    }
+
+    let condition = &checkups.condition;
     condition.on_leader_request(request.leader_commit.map(id_of));
     let entries =
         request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));

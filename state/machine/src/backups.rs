@@ -7,6 +7,13 @@ use crate::{Domain, Table, Transaction};
 
 /// One row.
 const LAST: Table<StoredBackup> = Table::of::<Backups>(0);
+/// The last entries of the newest backups, by those.
+const RECORDED: Table<u64> = Table::of::<Backups>(1);
+/// Hourly backups to one location leave room for a monthly one to another.
+const RECORDED_MAX: usize = 1_024;
+
+/// What the keys of the rows begin with that [`has_recorded`] reads.
+pub const RECORDED_PREFIX: [u8; 3] = RECORDED.prefix();
 
 /// A whole backup, which a leader has confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +47,12 @@ impl Domain for Backups {
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
         let Command::Record(backup) = command;
+        RECORDED.put(tx, &backup.index.to_be_bytes(), &backup.index);
+        let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
+        if let Some(oldest) = recorded.first().filter(|_| recorded.len() > RECORDED_MAX) {
+            RECORDED.remove(tx, &oldest.to_be_bytes());
+        }
+
         if tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
             LAST.put(tx, &[], &backup);
             tx.state_mut().last_backup = Some(backup);
@@ -48,13 +61,21 @@ impl Domain for Backups {
     }
 }
 
+/// Whether the backup that ends at this entry is part of this history, or too old to tell.
+#[must_use]
+pub fn has_recorded(rows: &dyn View, index: u64) -> bool {
+    let recorded = RECORDED.list(rows, &[], RECORDED_MAX);
+    let is_forgotten = recorded.len() == RECORDED_MAX && recorded.first() > Some(&index);
+    is_forgotten || recorded.contains(&index)
+}
+
 pub(crate) fn last(rows: &dyn View) -> Option<StoredBackup> {
     LAST.get(rows, &[])
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Backups, Command, LogTime, StoredBackup};
+    use super::{Backups, Command, LogTime, RECORDED_MAX, StoredBackup, has_recorded};
     use crate::{State, tests::Replica};
 
     #[test]
@@ -66,5 +87,21 @@ mod tests {
             replica.apply::<Backups>(&Command::Record(backup)).unwrap();
         }
         assert_eq!(State::read(&replica.rows).unwrap().last_backup, Some(backups[1]));
+    }
+
+    #[test]
+    fn a_later_backup_does_not_stand_for_one_that_a_copy_of_the_cluster_has_made() {
+        let mut replica = Replica::default();
+        let record = |replica: &mut Replica, index| {
+            let backup = StoredBackup { at: LogTime(1), index };
+            replica.apply::<Backups>(&Command::Record(backup)).unwrap();
+        };
+        record(&mut replica, 10);
+        record(&mut replica, 30);
+        let recorded = [5, 10, 20, 30, 40].map(|index| has_recorded(&replica.rows, index));
+        assert_eq!(recorded, [false, true, false, true, false]);
+
+        (100..).take(RECORDED_MAX).for_each(|index| record(&mut replica, index));
+        assert!(has_recorded(&replica.rows, 20) && !has_recorded(&replica.rows, 5_000));
     }
 }

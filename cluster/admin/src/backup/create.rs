@@ -95,6 +95,12 @@ pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyh
 /// could not be copied.
 pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {
     let location = Location::parse(to)?;
+    // The node's own files would pass for copies, and go when users delete them.
+    ensure!(
+        !to.join("cluster/log").is_dir(),
+        "{} is the data folder of a node: back up to another one",
+        to.display()
+    );
     let lock = Lock::take(&location, target.clock.now()).await?;
     let written = write_locked(target, &location, &lock, options).await;
 
@@ -178,10 +184,9 @@ async fn gather(
         let rows = rows::download(target, into, options.without_leader).await?;
         if let Some((shown, newest)) = &newest {
             check_successor(&rows.position, newest, shown)?;
-            let recorded = target.status().await?.last_backup.map(|last| last.index);
             // An unconfirmed backup deletes nothing, and its node may be behind.
             if !rows.is_unconfirmed {
-                receipt::check(writer.location, &rows.position, recorded).await?;
+                receipt::check(writer.location, &rows).await?;
             }
         }
         let faults = fetch::missing(target, writer, &rows.inventory, copied).await?;

@@ -115,10 +115,12 @@ impl Location {
 pub(super) fn is_url(given: &Path) -> bool {
     let text = given.to_string_lossy();
     let first = text.split('/').next().unwrap_or_default();
-    // A name with a time of day has digits on both sides of its colon.
     first.split_once(':').is_some_and(|(before, after)| {
-        let is_digit = |letter: char| letter.is_ascii_digit();
-        !(before.ends_with(is_digit) && after.starts_with(is_digit)) || before == "s3"
+        // A name may have a time of day, whose minutes are no port.
+        let digits = after.bytes().take_while(u8::is_ascii_digit).count();
+        let has_hour = before.ends_with(|letter: char| letter.is_ascii_digit());
+        let is_host = before == "s3" || before.contains(['@', '.']);
+        is_host || !has_hour || digits != 2
     })
 }
 
@@ -226,6 +228,8 @@ mod tests {
             "nas:/backup",
             "nas:backup",
             "me@nas:a/b",
+            "nas1:9000/b",
+            "10.0.0.1:80/b",
         ] {
             assert!(is_url(url.as_ref()), "{url}");
         }

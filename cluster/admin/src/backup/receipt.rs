@@ -1,13 +1,14 @@
 //! Tells a cluster from a copy of itself, such as a cloned machine, which has the same id.
 //!
-//! A cluster records its last backup in its rows, and the location then notes that it has. Rows
+//! A cluster records each backup in its rows, and the location then notes that it has. Rows
 //! that lack that record are of a copy that was made before, or were rolled back.
 
 use std::io::{self, Read as _};
 
 use anyhow::{Context as _, ensure};
+use state_machine::backups;
 
-use super::{location::Location, position::Position};
+use super::{location::Location, position::Position, rows::Rows};
 
 /// In the location: the cluster's id, and the last entry of the backup that it has recorded.
 const RECEIPT: &str = "last-recorded";
@@ -18,16 +19,25 @@ pub(super) async fn write(location: &Location, backup: &Position) -> anyhow::Res
     location.put_bytes(RECEIPT, format!("{cluster} {}\n", backup.index).as_bytes()).await
 }
 
-/// Refuses the rows of a cluster whose last recorded backup, which ends at the entry `recorded`,
-/// is older than the one that the location has noted.
-pub(super) async fn check(
-    location: &Location,
-    rows: &Position,
-    recorded: Option<u64>,
-) -> anyhow::Result<()> {
+/// Refuses the rows of a cluster that has not recorded the backup which the location has noted.
+pub(super) async fn check(location: &Location, rows: &Rows) -> anyhow::Result<()> {
+    let Some(noted) = read(location, &rows.position).await? else { return Ok(()) };
+    let is_wanted = |key: &[u8]| key.starts_with(&backups::RECORDED_PREFIX);
+    let recorded = cluster_raft::read_rows(rows.file.path(), is_wanted)?;
+    ensure!(
+        backups::has_recorded(&recorded, noted),
+        "this cluster knows nothing of the last backup in {}, which has its id. It is a copy of another, or was rolled back, so use a new location. If it is the only one, delete {}",
+        location.show(""),
+        location.show(RECEIPT)
+    );
+    Ok(())
+}
+
+/// The last entry of the noted backup, if that is one of this cluster's id.
+pub(super) async fn read(location: &Location, own: &Position) -> anyhow::Result<Option<u64>> {
     let shown = location.show(RECEIPT);
     let mut file = match location.open(RECEIPT).await {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.with_context(|| format!("opening {shown}"))?,
     };
     let read = tokio::task::spawn_blocking(move || {
@@ -37,15 +47,7 @@ pub(super) async fn check(
     let bytes = read.await?.with_context(|| format!("reading {shown}"))?;
 
     let text = String::from_utf8_lossy(&bytes);
-    let noted = text
-        .trim()
-        .split_once(' ')
-        .filter(|(cluster, _)| Some(*cluster) == rows.cluster.as_deref());
-    let noted = noted.and_then(|(_, index)| index.parse::<u64>().ok());
-    ensure!(
-        noted <= recorded,
-        "this cluster knows nothing of the last backup in {}, which has its id. It is a copy of another, or was rolled back, so use a new location. If it is the only one, delete {shown}",
-        location.show("")
-    );
-    Ok(())
+    let noted = text.trim().split_once(' ');
+    let noted = noted.filter(|(cluster, _)| Some(*cluster) == own.cluster.as_deref());
+    Ok(noted.and_then(|(_, index)| index.parse().ok()))
 }

@@ -231,17 +231,16 @@ async fn a_damaged_backup_ages_out_where_only_one_cluster_has_backed_up() {
 }
 
 #[tokio::test]
-async fn a_clone_that_lacks_the_record_of_the_last_backup_is_refused() {
+async fn a_location_notes_the_last_recorded_backup_for_its_cluster_alone() {
     let vault = Vault::new();
     vault.add(1, &[]).await;
-    let check = async |cluster, recorded| {
-        super::receipt::check(&vault.location, &at(Some(cluster), 90), recorded).await.is_ok()
+    let noted = async |cluster| {
+        super::receipt::read(&vault.location, &at(Some(cluster), 90)).await.unwrap()
     };
-    assert!(check("a", None).await);
+    assert_eq!(noted("a").await, None);
 
     super::receipt::write(&vault.location, &at(Some("a"), 7)).await.unwrap();
-    assert!(check("a", Some(7)).await && check("a", Some(8)).await && check("b", None).await);
-    assert!(!check("a", Some(6)).await && !check("a", None).await);
+    assert_eq!([noted("a").await, noted("b").await], [Some(7), None]);
 }
 
 #[tokio::test]

@@ -150,6 +150,11 @@ impl NodeCondition {
         self.state.lock().empty_start.is_some_and(|start| start.is_behind(vote, last))
     }
 
+    pub(crate) fn is_empty_and_unheard(&self) -> bool {
+        let is_unheard = self.state.lock().empty_start == Some(EmptyStart::Unheard);
+        is_unheard && self.log.vote().is_none()
+    }
+
     /// Notes how far the first leader of an empty node has committed.
     pub(crate) fn on_leader_request(&self, committed: Option<EntryId>) {
         if self.state.lock().empty_start == Some(EmptyStart::Unheard) {

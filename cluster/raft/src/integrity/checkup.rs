@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use mesh::{LinkConflict, Mesh, Service};
+use mesh::{LinkConflict, LinkError, Mesh, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::{id::NodeId, level::Level};
 use tokio::time::sleep;
@@ -18,6 +18,7 @@ use crate::{
         sums,
     },
     level::LocalLevel,
+    log::Vote,
     member::node_id,
     raft::Raft,
     single_node,
@@ -176,6 +177,23 @@ impl Checkups {
         let mut state = self.condition.state.lock();
         state.recovery = next;
         state.empty_start = None;
+    }
+
+    /// False for a node that has started with an empty folder, until the leader has said that it is
+    /// no voter. A deposed leader could make a majority with a voter that has forgotten its vote.
+    pub(crate) async fn may_follow_when_empty(&self, leader: Vote) -> bool {
+        if !self.condition.is_empty_and_unheard() {
+            return true;
+        }
+
+        let rpc = self.mesh.rpc();
+        let answer: Result<Checkup, _> =
+            rpc.call(node_id(leader.node), Service::Checkup, &(), ANSWER_WITHIN).await;
+        match answer {
+            Ok(answer) => !answer.voters.iter().flatten().any(|voter| *voter == self.mesh.node()),
+            // Programs up to 0.3.0 close the stream.
+            Err(error) => !matches!(error, LinkError::Timeout),
+        }
     }
 
     /// Whether the others count a node as a voter that has started with an empty folder.

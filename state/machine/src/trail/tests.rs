@@ -110,7 +110,7 @@ fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
     assert_eq!(times(&replica, &Filter { before, ..Filter::default() }), [4, 0]);
 
     replica.at = LogTime(16_000) + RETENTION + EXPIRY_SLACK;
-    replica.tick(&[1]);
+    while replica.tick(&[1]) > 0 {}
     for number in 4..=7 {
         assert!(table::Table::<()>::of::<Trail>(number).list(&replica.rows, &[], 1).is_empty());
     }
