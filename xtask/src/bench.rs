@@ -174,7 +174,10 @@ fn compare(profile: Profile, args: &[String]) -> Result<()> {
         _ => (None, args),
     };
     let has_programs = options.iter().any(|word| word.starts_with("--programs"));
-    ensure!(commit.is_some() != has_programs, "name either a commit or --programs EARLIER,CURRENT");
+    ensure!(
+        commit.is_some() != has_programs,
+        "name either a commit, before any option, or --programs EARLIER,CURRENT; docs/operating/load.md has the options"
+    );
 
     let script = || {
         let mut node = command("node", &["tests/bench/compare.mjs"]);

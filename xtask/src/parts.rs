@@ -56,7 +56,7 @@ pub(crate) const PARTS: &[Part] = &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
             "e2e/guides/regions.", "e2e/health.", "e2e/join.", "e2e/level.", "e2e/operations.",
             "e2e/resources.", "e2e/storage/backup.", "e2e/storage/disks.", "e2e/storage/upkeep.",
-            "e2e/upgrade.", "e2e/voters.",
+            "e2e/upgrade.", "e2e/voters.", "solo/failover.", "solo/span.",
         ],
     },
     Part {
@@ -121,6 +121,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "admission",
         sources: &[
+            "state/machine/src/standing",
             "state/machine/src/door", "gateway/src/api/door.", "gateway/src/rest/doors/",
             "platform/auth/src/invite_link", "node/src/invite.", "web/src/door/",
         ],
@@ -128,7 +129,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "whiteboard",
-        sources: &["state/machine/src/board/", "gateway/src/rest/board/", "web/src/board/"],
+        sources: &["state/machine/src/board/", "gateway/src/rest/board/", "web/src/board/", "web/src/core/"],
         scenarios: &["e2e/board.", "solo/board.", "solo/class."],
     },
     Part {
@@ -164,8 +165,10 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "chat clients",
-        sources: &["sdk/", "im/schema/", "web/im/", "examples/terminal-chat/"],
-        scenarios: &["e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/sdk/"],
+        sources: &["sdk/", "im/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/"],
+        scenarios: &[
+            "e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/reference.", "e2e/sdk/",
+        ],
     },
     Part {
         name: "chat page",
@@ -249,7 +252,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
             "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "gateway/src/livekit/twirp/egress", "web/src/chat/",
+            "gateway/src/livekit/twirp/egress", "web/src/chat/", "web/src/core/",
         ],
         scenarios: &[
             "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.", "e2e/live/takeover.",

@@ -22,9 +22,9 @@ use crate::{
     actor::VerifiedActor,
     check, content,
     expiry::{self, ExpiryTask},
-    group::is_banned,
     idempotency::{self, CompletedRequest},
     key,
+    mute::is_banned,
     thread::OpenThread,
     tx::{self, Tx},
 };

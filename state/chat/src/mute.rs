@@ -1,10 +1,10 @@
-//! Mutes: every command that shows its sender's words to a group passes [`check`].
+//! Mutes and bans. Every command that shows its sender's words to a group passes [`check`].
 
 use proto::{
     im::{
         Action, ConversationId, Group, GroupId, Member, Reject, Role, UserId,
         command::{GroupAction, MessageAction},
-        group::JoinRule,
+        group::{Ban, JoinRule},
     },
     level::Level,
     store::View,
@@ -24,6 +24,12 @@ pub(crate) fn check(tx: &Tx<'_>, actor: &VerifiedActor, action: &Action) -> Resu
     };
     let until = audience(tx, action).and_then(|group| muted_until(tx, group, user, tx.at));
     until.map_or(Ok(()), |until| Err(Reject::Muted { until }))
+}
+
+/// When a user's ban ends: `None` if not banned, `Some(None)` if permanent.
+pub(crate) fn is_banned(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Option<Option<LogTime>> {
+    let ban: Ban = tx.read(&key::ban(group, user))?;
+    ban.until.is_none_or(|until| until > tx.at).then_some(ban.until)
 }
 
 /// Until when a user is muted in a group. A user who left while muted still is.

@@ -104,7 +104,7 @@ impl Folder {
     /// Writes a node's id into a marker that has none. Nodes that shared a folder would take one
     /// copy for two, and delete it as a spare.
     fn claim(&self, key: &'static str, node: NodeId) -> Result<(), FolderError> {
-        let marker = self.root.join("node");
+        let marker = self.marker();
         let read_or_write = || {
             std::fs::create_dir_all(&self.root)?;
             let mut file = std::fs::File::options().append(true).create(true).open(&marker)?;
@@ -136,6 +136,11 @@ impl Folder {
 
     pub(crate) fn root(&self) -> &Path {
         &self.root
+    }
+
+    /// Names the node whose folder this is.
+    pub(crate) fn marker(&self) -> PathBuf {
+        self.root.join("node")
     }
 
     pub(crate) fn scratch(&self) -> PathBuf {

@@ -241,13 +241,16 @@ impl Volume {
         }
     }
 
-    /// Judges the stamp anew, for a scrub. This cluster's is written again, whatever it looks like.
+    /// Judges the stamp anew, for a scrub. With the marker of this node, this cluster's is written
+    /// again, whatever it looks like.
     pub(crate) async fn scrub_stamp(&self) -> io::Result<()> {
         if self.stamp_folder_if_it_exists().await?
             && let Some(stamp) = self.read_stamp().await?
             && self.node.log.cluster().is_some_and(|own| own.id == stamp)
         {
             self.write_stamp(stamp).await?;
+            let owner = format!("{}\n", self.node.id.0);
+            self.folder.replace(&self.folder.marker(), owner.as_bytes()).await?;
         }
         Ok(())
     }

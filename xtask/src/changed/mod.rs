@@ -33,8 +33,9 @@ pub(crate) fn select(base: Option<&str>) -> Result<Selection> {
         bail!("the tests of a change cannot be chosen:\n{}", unassigned.join("\n"));
     }
 
-    let has_upstream = git(&["rev-parse", "--verify", "@{upstream}"]).is_ok();
-    let base = base.unwrap_or(if has_upstream { "@{upstream}" } else { "HEAD" });
+    let exists = |name: &&str| git(&["rev-parse", "--verify", name]).is_ok();
+    let pushed = || ["@{upstream}", "origin/HEAD"].into_iter().find(exists);
+    let base = base.or_else(pushed).unwrap_or("HEAD");
     let commit = git(&["merge-base", "--end-of-options", base, "HEAD"])
         .with_context(|| format!("{base} is no commit of this history"))?;
     let commit = commit.trim();
@@ -42,6 +43,9 @@ pub(crate) fn select(base: Option<&str>) -> Result<Selection> {
 
     let short = commit.get(..8).unwrap_or(commit);
     say(&format!("== files that differ from {base} ({short}): {}", changed.len()));
+    if changed.is_empty() {
+        say("to test what is committed, name a base, as in `--changed main`");
+    }
     let selection = Selection::new(&changed, parts::PARTS, &graph, &files);
     selection.explanation().iter().for_each(|line| say(line));
     Ok(selection)

@@ -9,7 +9,11 @@ use crate::{
 };
 
 /// The files of the workspace that can change how every crate is compiled or linted.
-const WORKSPACE_FILES: &[&str] = &["Cargo.toml", "Cargo.lock", "clippy.toml", ".cargo/"];
+const WORKSPACE_FILES: &[&str] =
+    &["Cargo.toml", "Cargo.lock", "clippy.toml", "rustfmt.toml", ".cargo/"];
+/// Files outside a crate that its tests read, and that crate.
+const READ_BY_CRATES: &[(&str, &str)] =
+    &[("docs/reference/keys.md", "stoa"), ("tests/harness/push/decrypt.mjs", "notify-providers")];
 /// The bundler's output. Its sources in `web/` say which parts have changed.
 const BUILT_PAGES: &str = "gateway/pages/";
 /// What the checks of released versions read, beside the program's own sources.
@@ -123,6 +127,10 @@ impl Selection {
             note(&mut self.steps, "features", path);
             return true;
         }
+        if let Some((_, reader)) = READ_BY_CRATES.iter().find(|(file, _)| *file == path) {
+            self.crates.insert((*reader).to_owned());
+            return true;
+        }
         let Some((id, folder)) = graph.member_with(path) else { return false };
 
         let name = graph.name(id);
@@ -151,14 +159,15 @@ impl Selection {
                 paths.filter(|path| path.ends_with(".test.mjs") && part.has_scenarios(path));
             self.scenario_files.extend(tests.cloned());
         }
-        if !own_parts.is_empty() || member.is_some() {
+        // Scenarios read the files of packages, but reach other sources only through the program.
+        if member.is_some() || (!own_parts.is_empty() && !path.starts_with("deploy/")) {
             return !own_parts.is_empty();
         }
 
         let users: BTreeSet<String> =
             scenario_files_using(path, files).into_iter().map(String::from).collect();
         if users.is_empty() {
-            return false;
+            return !own_parts.is_empty();
         }
         self.scenario_files.extend(users.iter().cloned());
         self.used_files.insert(path.to_owned(), users);

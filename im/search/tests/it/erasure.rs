@@ -16,7 +16,7 @@ fn terms_on_disk(dir: &Path) -> Option<BTreeSet<String>> {
     let field = index.schema().get_field("text").unwrap();
 
     let mut terms = BTreeSet::new();
-    let mut known = BTreeSet::from(["meta".to_owned()]);
+    let mut known = BTreeSet::from(["meta".to_owned(), "fingerprints".to_owned()]);
     for segment in index.searchable_segments().ok()? {
         known.insert(segment.id().uuid_string());
         let reader = tantivy::SegmentReader::open(&segment).ok()?.inverted_index(field).ok()?;
@@ -28,7 +28,7 @@ fn terms_on_disk(dir: &Path) -> Option<BTreeSet<String>> {
 
     for file in fs::read_dir(dir).ok()? {
         let name = file.ok()?.file_name().into_string().unwrap();
-        let (stem, _) = name.split_once('.')?;
+        let stem = name.split('.').next()?;
         if !stem.is_empty() && !known.contains(stem) {
             return None;
         }

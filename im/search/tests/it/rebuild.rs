@@ -88,7 +88,7 @@ fn a_check_finds_a_file_that_was_damaged_or_deleted_while_the_index_is_open() {
 #[test]
 fn a_sound_file_of_another_index_is_not_taken_for_the_own() {
     let mut other = Node::started();
-    other.send("ada", "c:ada:bob", "some other words");
+    other.send("bob", "c:ada:bob", "some other words");
     other.stop();
 
     for extension in ["term", "idx", "fast"] {

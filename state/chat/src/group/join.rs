@@ -19,12 +19,14 @@ use proto::{
     time::LogTime,
 };
 
-use super::{GroupContext, is_banned};
+use super::GroupContext;
 use crate::{
     actor::{VerifiedActor, active},
     check,
     expiry::{self, ExpiryTask},
-    key, message, relation,
+    key, message,
+    mute::is_banned,
+    relation,
     tx::{self, Tx},
 };
 

@@ -26,12 +26,6 @@ use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
 /// How many of those who were removed are named in the conversation.
 const NAMED_MAX: usize = 20;
 
-/// When a user's ban ends: `None` if not banned, `Some(None)` if permanent.
-pub(crate) fn is_banned(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Option<Option<LogTime>> {
-    let ban: Ban = tx.read(&key::ban(group, user))?;
-    ban.until.is_none_or(|until| until > tx.at).then_some(ban.until)
-}
-
 /// The acting user leaves.
 pub(crate) fn leave(tx: &mut Tx<'_>, open: &mut GroupContext<'_>) -> Result<Reply, Reject> {
     let user = open.actor.user()?.clone();

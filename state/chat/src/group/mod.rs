@@ -17,7 +17,7 @@ use proto::im::{
 };
 
 use self::policy::Policy;
-pub(crate) use self::{import::import_group, join::drop_request, member::is_banned};
+pub(crate) use self::{import::import_group, join::drop_request};
 use crate::{actor::VerifiedActor, key, tx::Tx};
 
 /// A group that was not dismissed, and the caller acting on it.

@@ -42,7 +42,10 @@ export function viewerKinds(): [string, string][] {
   return [["viewer", t("viewerWithLabel")], ["address", t("viewersAtAddress")]];
 }
 
-/** A link to watch for those who get its URL, and a button that ends what the cluster publishes itself or disconnects an encoder. */
+/**
+ * A link to watch for those who get its URL, and a button that ends what the cluster publishes itself or disconnects an
+ * encoder.
+ */
 export function StreamButtons({ api, say, live, stopped }: { api: Api; say: Say; live: LiveStream; stopped: () => Promise<void> }): JSX.Element {
   const flv = live.playback?.flv ?? "";
   const origin = URL.canParse(flv) ? new URL("..", flv).href.slice(0, -1) : ownBase();
