@@ -138,8 +138,9 @@ scenario("an encrypted backup goes to S3, is pruned and checked without its key,
   assert.match(await succeeds([...backup, "--encrypt-to", PUBLIC_KEY], aws), /^0 files .* new\n1 older backup and 1 file were deleted$/m);
   await fails(backup, /is encrypted: give --encrypt-to/, aws);
   const names = await store.keys("of/");
-  assert.equal(names.length, 6, `${names}`);
-  for (const name of names.filter((name) => !/\.(manifest|files|sha256)$/.test(name))) {
+  assert.equal(names.length, 7, `${names}`);
+  assert.match(`${await store.get("of/stoa/last-recorded")}`, /^[0-9a-f]+ \d+\n$/);
+  for (const name of names.filter((name) => !/(\.manifest|\.files|\.sha256|last-recorded)$/.test(name))) {
     assert.match(`${await store.get(name)}`, /^age-encryption\.org\/v1\n/);
   }
 
