@@ -314,12 +314,7 @@ fn start_chat(
     };
     let (requests, events) = im_server::log::connect(log, &mesh, index, voters);
     im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
-    let chat = Chat::new(
-        &gateway.state().api,
-        config,
-        requests,
-        Mint::system(),
-    );
+    let chat = Chat::new(&gateway.state().api, config, requests, Mint::system());
     tokio::spawn(chat.clone().run(events));
     chat
 }

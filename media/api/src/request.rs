@@ -90,10 +90,7 @@ impl LibraryRequest {
     ///
     /// # Errors
     /// As [`Self::body`].
-    pub fn body_over<T: Serialize + DeserializeOwned>(
-        &self,
-        present: &T,
-    ) -> Result<T, Error> {
+    pub fn body_over<T: Serialize + DeserializeOwned>(&self, present: &T) -> Result<T, Error> {
         let mut whole = serde_json::to_value(present).map_err(|_| Error::Internal)?;
         if let Some(kept) = whole.as_object_mut() {
             kept.retain(|field, _| !self.has_field(field));

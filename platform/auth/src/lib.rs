@@ -34,8 +34,8 @@ pub mod stream_keys;
 pub mod surrogates;
 #[cfg(test)]
 mod tests;
-mod written_claims;
 pub mod viewing;
+mod written_claims;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
 pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, WATCHES_CLAIM};
@@ -113,7 +113,12 @@ impl AuthError {
             }
             Self::UnknownKey => ErrorCode::TokenUnknownKey,
             Self::Forged => ErrorCode::TokenForged,
-            Self::Expired | Self::NotYetValid | Self::Revoked | Self::LinkEnded | Self::LeftBreakout | Self::OffAir => ErrorCode::TokenExpired,
+            Self::Expired
+            | Self::NotYetValid
+            | Self::Revoked
+            | Self::LinkEnded
+            | Self::LeftBreakout
+            | Self::OffAir => ErrorCode::TokenExpired,
             Self::KeyNotPermitted { .. } => ErrorCode::KeyNotPermitted,
         }
     }
