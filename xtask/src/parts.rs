@@ -19,6 +19,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "node",
         sources: &[
             "Cargo.", ".cargo/", "proto/", "state/machine/", "platform/", "gateway/", "node/",
+            "state/machine/src/standing", "state/machine/src/shares/", "state/machine/src/makers.",
+            "platform/auth/src/viewing.",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.", "e2e/hostile.",
@@ -85,6 +87,7 @@ pub(crate) const PARTS: &[Part] = &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/machine/src/data_blobs/",
             "state/machine/src/forwarding.", "state/machine/src/notes/", "gateway/src/api/",
             "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/notes.",
+            "gateway/src/api/viewing.", "gateway/src/api/shares.",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
@@ -157,6 +160,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "im/", "state/chat/", "proto/src/im", "state/machine/src/chat",
             "state/machine/src/reports/", "node/src/search_index.", "im/schema/",
+            "im/server/src/viewers.",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",

@@ -159,7 +159,7 @@ impl Selection {
                 paths.filter(|path| path.ends_with(".test.mjs") && part.has_scenarios(path));
             self.scenario_files.extend(tests.cloned());
         }
-        // Scenarios read the files of packages, but reach other sources only through the program.
+        // Scenarios read the files in `deploy/`, but reach other sources only through the program.
         if member.is_some() || (!own_parts.is_empty() && !path.starts_with("deploy/")) {
             return !own_parts.is_empty();
         }

@@ -33,7 +33,7 @@ use crate::{
 /// What to test.
 #[derive(Args, Default)]
 pub(crate) struct Options {
-    /// Tests only what differs from the commit BASE [default: what was last pushed, or else HEAD]:
+    /// Tests only what differs from the commit BASE [default: upstream, `origin/HEAD` or `HEAD`]:
     /// the touched crates and their users, and all scenarios of the touched parts.
     #[arg(long, value_name = "BASE", conflicts_with = "all")]
     changed: Option<Option<String>>,
