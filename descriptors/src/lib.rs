@@ -8,8 +8,10 @@
 //!
 //! Every listener takes its connections by [`accept`], or checks them by [`admits`]. Every HTTP
 //! request but a probe takes a [`RequestClaim`], for the files and connections that it may open.
+//! A [`TimedSocket`] gives its descriptor back when its peer takes nothing.
 
 mod census;
+mod send_timeout;
 
 use std::{
     io::{self, ErrorKind},
@@ -25,6 +27,8 @@ use tokio::{
     net::{TcpListener, TcpStream},
     time::{Instant, sleep},
 };
+
+pub use self::send_timeout::{SendTimeout, TimedSocket};
 
 /// The most descriptors that are kept for the process's own files. It is an eighth of a low limit.
 const OWN_RESERVE_MAX: u64 = 1_024;

@@ -31,6 +31,8 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
+use crate::downloads::is_download;
+
 /// Open requests of a connection: the least that RFC 9113 section 6.5.2 recommends.
 const STREAMS_MAX: u32 = 100;
 /// The decoded headers of a request.
@@ -52,16 +54,16 @@ enum Flow {
     /// It waits for its handler.
     Producing,
     /// It waits for the client's flow-control window.
-    Sending,
-    /// It did so at the last check already.
-    Stalled,
+    Sending { patience: Duration },
+    /// It did so at the last check already, and has so much time left from then.
+    Stalled { patience: Duration },
 }
 
 /// Serves a connection. `handle` sees its requests as those of HTTP/1.1.
 pub(crate) async fn serve<F>(
     socket: Box<dyn Stream>,
     handle: impl Fn(Request<Incoming>) -> F,
-    send_timeout: Duration,
+    (send_timeout, download_timeout): (Duration, Duration),
     closing: CancellationToken,
 ) -> hyper::Result<()>
 where
@@ -70,8 +72,12 @@ where
     let service = service_fn(move |request: Request<Incoming>| {
         // hyper drops the body of a response to HEAD only in HTTP/1.
         let is_head = request.method() == Method::HEAD;
-        let watch = move |body| WatchedBody(if is_head { Body::empty() } else { body });
-        handle(as_http1(request)).map_ok(move |response| response.map(watch))
+        handle(as_http1(request)).map_ok(move |response| {
+            let patience = if is_download(&response) { download_timeout } else { send_timeout };
+            let watch =
+                |body| WatchedBody { body: if is_head { Body::empty() } else { body }, patience };
+            response.map(watch)
+        })
     });
     let streams = Streams { open: watch::Sender::new(0), send_timeout };
     let connection = http2::Builder::new(streams.clone())
@@ -141,16 +147,24 @@ impl<F: Future<Output = ()> + Send + 'static> Executor<F> for Streams {
 async fn until_stalled(send_timeout: Duration) {
     loop {
         sleep(send_timeout).await;
-        match FLOW.with(Cell::get) {
-            Flow::Producing => {}
-            Flow::Sending => FLOW.with(|flow| flow.set(Flow::Stalled)),
-            Flow::Stalled => return,
+        let patience = match FLOW.with(Cell::get) {
+            Flow::Producing => continue,
+            Flow::Sending { patience } => patience,
+            Flow::Stalled { patience } => patience.saturating_sub(send_timeout),
+        };
+        if patience.is_zero() {
+            return;
         }
+        FLOW.with(|flow| flow.set(Flow::Stalled { patience }));
     }
 }
 
 /// A response body that keeps its task's [`Flow`].
-struct WatchedBody(Body);
+struct WatchedBody {
+    body: Body,
+    /// How long the client may grant it no window.
+    patience: Duration,
+}
 
 impl hyper::body::Body for WatchedBody {
     type Data = Bytes;
@@ -160,17 +174,18 @@ impl hyper::body::Body for WatchedBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        let frame = Pin::new(&mut self.0).poll_frame(context);
-        FLOW.with(|flow| flow.set(if frame.is_ready() { Flow::Sending } else { Flow::Producing }));
+        let frame = Pin::new(&mut self.body).poll_frame(context);
+        let sending = Flow::Sending { patience: self.patience };
+        FLOW.with(|flow| flow.set(if frame.is_ready() { sending } else { Flow::Producing }));
         frame
     }
 
     fn is_end_stream(&self) -> bool {
-        self.0.is_end_stream()
+        self.body.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.0.size_hint()
+        self.body.size_hint()
     }
 }
 
@@ -186,16 +201,34 @@ mod tests {
 
     /// Whether the server ends the connection of a client that asks once and reads no body.
     async fn is_closed(body: fn() -> Body) -> bool {
+        is_closed_within(IDLE_MAX * 10, move || Response::new(body())).await
+    }
+
+    async fn is_closed_within(
+        time: Duration,
+        respond: impl Fn() -> Response + Send + 'static,
+    ) -> bool {
         let (client, server) = tokio::io::duplex(1 << 16);
-        let handle = move |_| ready(Ok(Response::new(body())));
-        let served = serve(Box::new(server), handle, IDLE_MAX, CancellationToken::new());
+        let handle = move |_| ready(Ok(respond()));
+        let timeouts = (IDLE_MAX, IDLE_MAX * 20);
+        let served = serve(Box::new(server), handle, timeouts, CancellationToken::new());
         let served = tokio::spawn(served);
         let (mut sender, connection) =
             handshake(TokioExecutor::new(), TokioIo::new(client)).await.unwrap();
         tokio::spawn(connection);
         let request = Request::get("https://a.test/").body(Body::empty()).unwrap();
         let _response = sender.send_request(request).await.unwrap();
-        timeout(IDLE_MAX * 10, served).await.is_ok()
+        timeout(time, served).await.is_ok()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_download_may_stall_for_longer_but_not_for_ever() {
+        let download = || {
+            let body = Body::from_stream(stream::repeat(Ok::<_, Infallible>(&[7_u8; 4096][..])));
+            Response::builder().header(header::CONTENT_LENGTH, 1_u64 << 30).body(body).unwrap()
+        };
+        assert!(!is_closed_within(IDLE_MAX * 10, download).await);
+        assert!(is_closed_within(IDLE_MAX * 30, download).await);
     }
 
     #[tokio::test(start_paused = true)]

@@ -29,17 +29,18 @@
 //! [`platform_http::rate_limit::Limits`] or beside its type, and a counter that rises when it is
 //! hit; tokens, join requests and the contents of messages are never logged.
 //!
-//! Codemap: `listen` the accept loop; `forward` requests for other nodes; `unread_body` bodies of
-//! refused requests; `long_headers` oversized request headers; `http2` HTTP/2 connections;
-//! `sendfile` the fast path for files; `server` routes and middleware; `api` shared handler state;
-//! [`livekit`] LiveKit signalling and the server API; `viewer_tokens` tokens of the viewers of
-//! streams; `request_id` failed requests in the log; `request_span` traces; `rest`, `whip` and
-//! `web` the other interfaces; `edge` the server of an edge; `catch_up` which routes wait for the
-//! log.
+//! Codemap: `listen` the accept loop; `downloads` who may read slowly; `forward` requests for other
+//! nodes; `unread_body` bodies of refused requests; `long_headers` oversized request headers;
+//! `http2` HTTP/2 connections; `sendfile` the fast path for files; `server` routes and middleware;
+//! `api` shared handler state; [`livekit`] LiveKit signalling and the server API; `viewer_tokens`
+//! tokens of the viewers of streams; `request_id` failed requests in the log; `request_span`
+//! traces; `rest`, `whip` and `web` the other interfaces; `edge` the server of an edge; `catch_up`
+//! which routes wait for the log.
 
 mod api;
 mod catch_up;
 pub mod config;
+mod downloads;
 mod edge;
 mod forward;
 mod http2;

@@ -12,7 +12,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use descriptors::RequestClaim;
+use descriptors::{RequestClaim, SendTimeout, TimedSocket};
 use futures_util::{StreamExt as _, TryFutureExt as _, future::Either};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -33,7 +33,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 
 use crate::{
-    http2,
+    downloads, http2,
     long_headers::{ExtractedTokens, LongHeaderStream},
     sendfile::PrefixedStream,
     unread_body::BodyWatch,
@@ -66,7 +66,7 @@ pub(crate) struct Services {
 enum Accepted {
     Tcp(TcpStream),
     /// By another listener or node.
-    Elsewhere(Box<dyn Stream>, Origin),
+    Elsewhere(Box<dyn Stream>, Origin, SendTimeout),
 }
 
 /// Serves `services` on `listener` until `shutdown` is ready, then lets open requests end.
@@ -86,8 +86,8 @@ pub(crate) async fn serve(
     loop {
         let (socket, address) = tokio::select! {
             (tcp, from) = descriptors::accept(&listener, "HTTP") => (Accepted::Tcp(tcp), from),
-            Some((stream, from, origin)) = services.handoff.receive() => {
-                (Accepted::Elsewhere(stream, origin), from)
+            Some((stream, from, origin, send_timeout)) = services.handoff.receive() => {
+                (Accepted::Elsewhere(stream, origin, send_timeout), from)
             }
             () = &mut shutdown => break,
         };
@@ -103,9 +103,10 @@ pub(crate) async fn serve(
                     let peer = ClientAddress { address, is_proxy: services.behind_proxy };
                     serve_connection(socket, peer, services, limits, closing).await
                 }
-                Accepted::Elsewhere(stream, origin) => {
+                Accepted::Elsewhere(stream, origin, send_timeout) => {
                     let peer = ClientAddress { address, is_proxy: false };
-                    serve_http(stream, peer, Some(origin), services.router, limits, closing).await
+                    let socket = (stream, send_timeout);
+                    serve_http(socket, peer, Some(origin), services.router, limits, closing).await
                 }
             };
             if let Err(error) = served {
@@ -130,15 +131,16 @@ async fn serve_connection(
     limits: Limits,
     closing: CancellationToken,
 ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-    // Signal frames are small and wait for nothing. What is not taken in time is seen by the kernel
-    // alone: it holds the bytes.
-    let patience = SockRef::from(&socket).set_tcp_user_timeout(Some(limits.send_timeout));
-    if let Err(error) = socket.set_nodelay(true).and(patience) {
+    // Signal frames are small and wait for nothing.
+    if let Err(error) = socket.set_nodelay(true) {
         tracing::debug!(address = %peer.address, %error, "socket option refused");
     }
+    // What is not taken in time is seen by the kernel alone: it holds the bytes.
+    let socket = TimedSocket::new(socket, limits.send_timeout);
+    let send_timeout = socket.send_timeout().clone();
     let socket = match files {
         Some(files) => {
-            let rules = (&clock, limits.request_after_max);
+            let rules = (&clock, &limits);
             match crate::sendfile::serve(&files, socket, peer, rules, &closing).await? {
                 Some(begun) => begun,
                 None => return Ok(()),
@@ -146,12 +148,12 @@ async fn serve_connection(
         }
         None => PrefixedStream::new(socket, Bytes::new()),
     };
-    serve_http(Box::new(socket), peer, None, router, limits, closing).await
+    serve_http((Box::new(socket), send_timeout), peer, None, router, limits, closing).await
 }
 
 /// HTTP on any stream.
 async fn serve_http(
-    socket: Box<dyn Stream>,
+    (socket, send_timeout): (Box<dyn Stream>, SendTimeout),
     peer: ClientAddress,
     origin: Option<Origin>,
     router: Router,
@@ -160,20 +162,32 @@ async fn serve_http(
 ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     if let Some(Origin::Listener(Transport::Tls { is_http2: true, .. })) = origin {
         let handle = move |request: hyper::Request<Incoming>| {
-            route(request.map(Body::new), peer, origin, router.clone())
+            let send_timeout = send_timeout.clone();
+            // Other streams do not restore it, as a download may go on. Each has its own watch.
+            route(request.map(Body::new), peer, origin, router.clone()).inspect_ok(
+                move |response| {
+                    if downloads::is_download(response) {
+                        send_timeout.extend(limits.download_timeout);
+                    }
+                },
+            )
         };
+        let timeouts = (limits.send_timeout, limits.download_timeout);
         // Boxed, or every HTTP/1 connection would be as large.
-        return Ok(Box::pin(http2::serve(socket, handle, limits.send_timeout, closing)).await?);
+        return Ok(Box::pin(http2::serve(socket, handle, timeouts, closing)).await?);
     }
     let tokens = ExtractedTokens::default();
     let socket = LongHeaderStream::new(socket, tokens.clone());
+    let download_timeout = limits.download_timeout;
     let service = service_fn(move |request: hyper::Request<Incoming>| {
+        let send_timeout = send_timeout.clone();
         let mut request = request.map(Body::new);
         let held = tokens.restore(request.headers_mut());
         request.extensions_mut().insert(held);
 
         let body = BodyWatch::attach(&mut request);
-        route(request, peer, origin, router.clone()).and_then(|mut response| async move {
+        route(request, peer, origin, router.clone()).and_then(move |mut response| async move {
+            downloads::adjust_timeout(&send_timeout, &response, download_timeout);
             if let Some(body) = body {
                 body.settle(&mut response).await;
             }

@@ -68,7 +68,9 @@ impl InProcessNode {
     pub fn connect(&self, client: SocketAddr) -> anyhow::Result<DuplexStream> {
         ensure!(!self.has_ended(), "the node has ended");
         let (near, far) = tokio::io::duplex(CONNECTION_BYTES);
-        ensure!(self.connections.send(far, client, Transport::Plain), "too many connections wait");
+        let origin = platform_http::handoff::Origin::Listener(Transport::Plain);
+        let is_taken = self.connections.send_from(Box::new(far), client, origin);
+        ensure!(is_taken, "too many connections wait");
         Ok(near)
     }
 

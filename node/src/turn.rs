@@ -51,9 +51,10 @@ pub(crate) async fn start(
         ice_tcp: Box::new(move |stream, frame| ice_tcp.send(stream, frame)),
         tls: tls.server_config(),
         https,
-        http: Box::new(move |stream, client, kind| {
+        http: Box::new(move |stream, client, kind, send_timeout| {
             let secure = Transport::Tls { is_http2: kind == Http::H2, hsts_s: tls.hsts_s() };
-            http.send(stream, client, if kind == Http::Plain { Transport::Plain } else { secure })
+            let transport = if kind == Http::Plain { Transport::Plain } else { secure };
+            http.send(stream, client, transport, send_timeout)
         }),
     };
     let turn = Turn::start(config.turn.clone(), host).await?;

@@ -40,6 +40,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "listeners",
         sources: &[
             "platform/tls/", "sfu/turn/", "state/machine/src/certificates/", "gateway/src/listen.",
+            "gateway/src/downloads.",
             "gateway/src/http2.", "node/src/addresses.", "node/src/public_address.", "node/src/tls.",
             "node/src/turn.", "descriptors/",
         ],
@@ -221,7 +222,7 @@ pub(crate) const PARTS: &[Part] = &[
         ],
         scenarios: &[
             "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
-            "e2e/live/encoders.", "e2e/live/one-stream.", "e2e/live/origin.", "e2e/live/pull.",
+            "e2e/live/encoders.", "e2e/live/moving.", "e2e/live/one-stream.", "e2e/live/origin.", "e2e/live/pull.",
             "e2e/live/rtmps.", "e2e/live/sessions.", "e2e/live/srt.", "e2e/live/stalled.",
             "e2e/live/tencent.", "e2e/live/transcoding.", "e2e/live/transport-stream.", "e2e/live/whep.",
             "e2e/live/whip.",

@@ -14,10 +14,12 @@ use std::{
 
 use axum::http::{HeaderName, HeaderValue, Method, Request, Response, header};
 use bytes::{Bytes, BytesMut};
+use descriptors::TimedSocket;
 use platform_http::{
     Clock,
     client_address::ClientAddress,
     files::{FileResponse, Files},
+    rate_limit::Limits,
 };
 use socket2::SockRef;
 use tokio::{io::Interest, net::TcpStream, time::timeout};
@@ -39,16 +41,16 @@ const MORE: i32 = 0x8000 | 0x4000;
 /// The connection broke.
 pub(crate) async fn serve(
     files: &Files,
-    socket: TcpStream,
+    mut socket: TimedSocket,
     peer: ClientAddress,
-    (clock, request_after_max): (&Clock, Duration),
+    (clock, limits): (&Clock, &Limits),
     closing: &CancellationToken,
 ) -> io::Result<Option<PrefixedStream>> {
     let mut closing = pin!(closing.cancelled());
     loop {
         tokio::select! {
             biased;
-            ready = timeout(request_after_max, socket.readable()) => match ready {
+            ready = timeout(limits.request_after_max, socket.readable()) => match ready {
                 Ok(ready) => ready?,
                 Err(_) => return Ok(None),
             },
@@ -75,6 +77,8 @@ pub(crate) async fn serve(
             return Ok(Some(PrefixedStream::new(socket, asked.freeze())));
         };
         answer.response = with_request_id(answer.response, &Method::GET, uri.path());
+        socket.send_timeout().extend(limits.download_timeout);
+        socket.apply_timeout();
         send(&socket, &head(&answer.response, clock), &answer).await?;
     }
 }

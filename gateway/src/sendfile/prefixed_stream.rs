@@ -7,20 +7,18 @@ use std::{
 };
 
 use bytes::{Buf as _, Bytes};
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::TcpStream,
-};
+use descriptors::TimedSocket;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Reads what was read before, then the connection.
 #[derive(Debug)]
 pub(crate) struct PrefixedStream {
     first: Bytes,
-    socket: TcpStream,
+    socket: TimedSocket,
 }
 
 impl PrefixedStream {
-    pub(crate) const fn new(socket: TcpStream, first: Bytes) -> Self {
+    pub(crate) const fn new(socket: TimedSocket, first: Bytes) -> Self {
         Self { first, socket }
     }
 }

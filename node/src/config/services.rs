@@ -47,6 +47,7 @@ impl Config {
             // Each viewer of HTTP-FLV or HLS holds one.
             connections_max: usual.connections_max + self.live.viewers_max,
             send_timeout: self.timeouts.write(),
+            download_timeout: self.timeouts.download(),
             joins: Rate { per_second: self.limit.joins_per_second, ..usual.joins },
             rest_user_per_second: rest.user_per_second,
             rest_backend_per_second: rest.backend_per_second,

@@ -18,6 +18,9 @@ pub(crate) struct TimeoutsConfig {
     pub(crate) node_lost_s: u32,
     /// The seconds until an HTTP, WebSocket or RTMP client that reads nothing is disconnected.
     write_s: u32,
+    /// The same during a download of a known length, such as a file or a segment, unless `write_s`
+    /// is longer. Players stop reading while their buffers are full.
+    download_s: u32,
     /// The seconds until an HLS viewer without requests is no longer counted; it can take up to
     /// twice as long. Players reload the playlist every few seconds.
     hls_viewer_s: u32,
@@ -30,6 +33,10 @@ impl TimeoutsConfig {
         Duration::from_secs(self.write_s.into())
     }
 
+    pub(crate) fn download(self) -> Duration {
+        Duration::from_secs(self.download_s.max(self.write_s).into())
+    }
+
     pub(crate) fn hls_viewer(self) -> Duration {
         Duration::from_secs(self.hls_viewer_s.into())
     }
@@ -39,10 +46,11 @@ impl TimeoutsConfig {
     }
 
     pub(super) fn check(self) -> anyhow::Result<()> {
-        let Self { node_lost_s, write_s, hls_viewer_s, offline_s } = self;
+        let Self { node_lost_s, write_s, download_s, hls_viewer_s, offline_s } = self;
         for (key, seconds) in [
             ("node_lost_s", node_lost_s),
             ("write_s", write_s),
+            ("download_s", download_s),
             ("hls_viewer_s", hls_viewer_s),
             ("offline_s", offline_s),
         ] {
@@ -57,6 +65,6 @@ impl TimeoutsConfig {
 
 impl Default for TimeoutsConfig {
     fn default() -> Self {
-        Self { node_lost_s: 10, write_s: 10, hls_viewer_s: 10, offline_s: 5 }
+        Self { node_lost_s: 10, write_s: 10, download_s: 300, hls_viewer_s: 10, offline_s: 5 }
     }
 }

@@ -3,6 +3,7 @@
 use std::{net::SocketAddr, sync::Arc};
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use descriptors::SendTimeout;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     sync::{Mutex, mpsc},
@@ -64,8 +65,8 @@ pub fn is_tls(headers: &HeaderMap) -> bool {
     headers.contains_key(TLS_HEADER)
 }
 
-/// A plain or decrypted stream, its client, and its origin.
-type Connection = (Box<dyn Stream>, SocketAddr, Origin);
+/// A plain or decrypted stream, its client, its origin, and the timeout of its socket.
+type Connection = (Box<dyn Stream>, SocketAddr, Origin, SendTimeout);
 
 /// The queue to the gateway's accept loop.
 #[derive(Clone, Debug)]
@@ -90,13 +91,15 @@ impl Handoff {
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         client: SocketAddr,
         transport: Transport,
+        timeout: SendTimeout,
     ) -> bool {
-        self.send_from(Box::new(stream), client, Origin::Listener(transport))
+        let origin = Origin::Listener(transport);
+        self.sender.try_send((Box::new(stream), client, origin, timeout)).is_ok()
     }
 
-    /// As [`Self::send`], for a connection of any origin.
+    /// As [`Self::send`], for a connection of any origin that has no socket of its own.
     pub fn send_from(&self, stream: Box<dyn Stream>, client: SocketAddr, origin: Origin) -> bool {
-        self.sender.try_send((stream, client, origin)).is_ok()
+        self.sender.try_send((stream, client, origin, SendTimeout::default())).is_ok()
     }
 
     /// Waits for the next connection.

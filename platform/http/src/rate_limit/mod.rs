@@ -65,6 +65,9 @@ pub struct Limits {
     /// A connection whose client reads nothing for this long is closed; streaming responses would
     /// otherwise block forever.
     pub send_timeout: Duration,
+    /// The same during a response of a known length. Players stop reading while their buffers are
+    /// full.
+    pub download_timeout: Duration,
     /// Signal frames a second from one client, on average.
     pub frames_per_second: u32,
     /// A socket that sends nothing for this long is dead. Clients ping every 5 s.
@@ -90,6 +93,7 @@ impl Default for Limits {
             data_bytes_max: 256 * 1024,
             request_after_max: Duration::from_secs(30),
             send_timeout: Duration::from_secs(15),
+            download_timeout: Duration::from_mins(5),
             frames_per_second: 200,
             idle_after_max: Duration::from_secs(30),
             answer_after_max: Duration::from_secs(10),

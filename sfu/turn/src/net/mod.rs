@@ -33,7 +33,7 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 type IceTcpHandoff = dyn Fn(TcpStream, Vec<u8>) -> bool + Send + Sync;
-type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, Http) -> bool + Send + Sync;
+type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, Http, descriptors::SendTimeout) -> bool + Send + Sync;
 
 /// The kind of an HTTP connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ pub struct Host {
     pub remote_routes: watch::Receiver<Vec<Route>>,
     /// Takes an ICE-TCP connection with its first frame, or returns `false`.
     pub ice_tcp: Box<IceTcpHandoff>,
-    /// Takes an HTTP connection with its client's address, or returns `false`.
+    /// Takes an HTTP connection with its client's address and its timeout, or returns `false`.
     pub http: Box<HttpHandoff>,
     /// The certificate source of the TCP ports; `None`: no TLS.
     pub tls: Option<ServerConfig>,

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use descriptors::TimedSocket;
 use socket2::SockRef;
 use tokio::{
     io::AsyncReadExt as _,
@@ -105,14 +106,15 @@ pub(super) async fn serve(listener: TcpListener, port: Arc<Port>, shared: Arc<Sh
 }
 
 async fn dispatch(
-    mut socket: TcpStream,
+    socket: TcpStream,
     mut address: SocketAddr,
     port: Arc<Port>,
     shared: Arc<Shared>,
 ) {
+    let mut socket = TimedSocket::new(socket, port.send_timeout);
+    let send_timeout = socket.send_timeout().clone();
     let handshake = async {
         socket.set_nodelay(true)?;
-        SockRef::from(&socket).set_tcp_user_timeout(Some(port.send_timeout))?;
         if port.is_turn && shared.config.proxy_protocol {
             address = read_proxy_header(&mut socket).await?.unwrap_or(address);
         }
@@ -139,13 +141,13 @@ async fn dispatch(
             let is_tls = kind != Http::Plain;
             let is_served = (port.is_https && is_tls) || (port.is_turn && shared.config.http);
             let scheme = if is_tls { "https" } else { "http" };
-            record(scheme, is_served && (shared.host.http)(stream, address, kind));
+            record(scheme, is_served && (shared.host.http)(stream, address, kind, send_timeout));
         }
         Detected::Unknown => count(Refusal::Protocol),
     }
 }
 
-async fn detect(mut socket: TcpStream, tls: Option<&TlsAcceptor>) -> io::Result<Detected> {
+async fn detect(mut socket: TimedSocket, tls: Option<&TlsAcceptor>) -> io::Result<Detected> {
     let mut prefix = Prefix::default();
     socket.read_exact(&mut prefix).await?;
     Ok(match (framing::detect(&prefix), tls) {
@@ -154,7 +156,7 @@ async fn detect(mut socket: TcpStream, tls: Option<&TlsAcceptor>) -> io::Result<
         (Some(Protocol::IceTcp(length)), _) => {
             let mut frame = vec![0; length];
             prefix.as_slice().chain(&mut socket).read_exact(&mut frame).await?;
-            Detected::IceTcp(socket.into_std()?, frame)
+            Detected::IceTcp(socket.into_inner().into_std()?, frame)
         }
         (Some(Protocol::Tls), Some(tls)) => {
             let mut inner = tls.accept(rewind(prefix, socket)).await?;
@@ -178,7 +180,7 @@ fn rewind(prefix: Prefix, stream: impl Stream + 'static) -> Box<dyn Stream> {
 }
 
 /// Reads the header and nothing beyond it.
-async fn read_proxy_header(socket: &mut TcpStream) -> io::Result<Option<SocketAddr>> {
+async fn read_proxy_header(socket: &mut TimedSocket) -> io::Result<Option<SocketAddr>> {
     let mut header = Vec::new();
     loop {
         match proxy::parse(&header).ok_or(ErrorKind::InvalidData)? {

@@ -74,7 +74,7 @@ impl Node {
                 local_routes: Vec::new(),
                 remote_routes,
                 ice_tcp: Box::new(move |_, frame| to_ice.try_send(frame).is_ok()),
-                http: Box::new(move |stream, _, _| to_http.try_send(stream).is_ok()),
+                http: Box::new(move |stream, _, _, _| to_http.try_send(stream).is_ok()),
                 tls: Some(server.clone()),
                 https: https.then_some(Https { address, send_timeout: Duration::from_secs(60) }),
             };
