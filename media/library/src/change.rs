@@ -53,6 +53,8 @@ pub enum Change {
     AddFile { asset: String, file: AssetFile, blob: Blob },
     /// What a probe found out about a file that is stored already.
     DescribeFile { asset: String, file: String, info: MediaInfo, playable: bool },
+    /// Replaces the description of a file. It needs level 5.
+    EditFile { asset: String, file: AssetFile },
     /// Removes a file, if the asset has it.
     RemoveFile { asset: String, file: String },
     /// All originals are there: `uploading` or `failed` becomes `preparing`.
@@ -123,6 +125,9 @@ impl Change {
             Self::DescribeFile { asset, file, info, playable } => {
                 let probe = Probe { info: json(&info)?, is_playable: playable };
                 (asset, Action::DescribeFile { file, probe })
+            }
+            Self::EditFile { asset, file } => {
+                (asset, Action::EditFile { json: json(&file)?, file: file.id })
             }
             Self::RemoveFile { asset, file } => (asset, Action::RemoveFile(file)),
             Self::Uploaded { asset } => (asset, Action::Uploaded),

@@ -5,8 +5,9 @@
 //! Other services change assets by lists of [`Change`]s, which apply whole or not at all.
 //!
 //! Codemap: `service` the [`Library`]; `record` reading rows; `change` writing them; `details` the
-//! limits of names and tags; `categories`; `search` the index in memory; `statistics` counts of
-//! plays; `rest` routes; [`blobs`] the bytes of assets in the store.
+//! limits of names and tags; `versions` a transcode that plays in place of the original;
+//! `categories`; `search` the index in memory; `statistics` counts of plays; `rest` routes;
+//! [`blobs`] the bytes of assets in the store.
 
 pub mod blobs;
 mod categories;
@@ -17,8 +18,9 @@ mod rest;
 mod search;
 mod service;
 mod statistics;
+mod versions;
 
-pub use media_subtitles::{EncodingHints, to_webvtt};
+pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
 pub use state_machine::library::Plays;
 
 pub use self::{
@@ -28,4 +30,5 @@ pub use self::{
     record::{AssetRecord, StoredFile},
     search::{AssetList, Search, Term},
     service::{EmbedPage, Embedded, Library},
+    versions::check_version,
 };

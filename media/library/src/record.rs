@@ -1,13 +1,18 @@
 //! Rows in the API's types.
 
+use std::collections::BTreeSet;
+
 use media_api::Scope;
 use media_model::{
     asset::{Asset, AssetFile, FileRole},
     encryption::Encryption,
+    track,
 };
 use platform_auth::secret::Secrets;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::library as rows;
+
+use crate::versions;
 
 /// The purpose for which an asset's encryption is sealed.
 pub(crate) const ENCRYPTION_SEAL: &str = "asset encryption";
@@ -23,6 +28,8 @@ pub struct AssetRecord {
     pub files: Vec<StoredFile>,
     /// How its playback is encrypted, with the secrets.
     pub encryption: Option<Encryption>,
+    /// The ids of the files that viewers do not get, because of its played version.
+    superseded: BTreeSet<String>,
 }
 
 /// A file, and where its bytes are.
@@ -50,6 +57,61 @@ impl AssetRecord {
         pieces.into_iter()
     }
 
+    /// Its files as callers see them, oldest first.
+    #[must_use]
+    pub fn descriptions(&self) -> Vec<&AssetFile> {
+        self.files.iter().map(|stored| &stored.file).collect()
+    }
+
+    /// Its file of an id.
+    #[must_use]
+    pub fn file(&self, id: &str) -> Option<&StoredFile> {
+        self.files.iter().find(|stored| stored.file.id == id)
+    }
+
+    /// The subtitles that viewers get, one for each language, oldest first.
+    #[must_use]
+    pub fn offered_subtitles(&self) -> Vec<&StoredFile> {
+        let offered = track::offered_subtitles(&self.descriptions());
+        offered.into_iter().filter_map(|file| self.file(&file.id)).collect()
+    }
+
+    /// The subtitles that steps read.
+    #[must_use]
+    pub fn chosen_subtitles(&self) -> Option<&StoredFile> {
+        self.file(&track::chosen_subtitles(&self.descriptions())?.id)
+    }
+
+    /// The chapters that viewers get.
+    #[must_use]
+    pub fn chosen_chapters(&self) -> Option<&StoredFile> {
+        self.file(&track::chosen_chapters(&self.descriptions())?.id)
+    }
+
+    /// The transcode that viewers and steps get in place of its original.
+    #[must_use]
+    pub fn played_version(&self) -> Option<&StoredFile> {
+        // It supersedes at least the original, so most assets need no search.
+        if self.superseded.is_empty() {
+            return None;
+        }
+        self.file(&versions::played(&self.descriptions())?.id)
+    }
+
+    /// The image that stands for it: its cover, or else one of its played version.
+    #[must_use]
+    pub fn shown_cover(&self) -> Option<&StoredFile> {
+        let cover = self.file(self.asset.cover.as_deref()?)?;
+        let images = self.files_of(FileRole::Cover).chain(self.files_of(FileRole::Snapshot));
+        [cover].into_iter().chain(images).find(|image| !self.is_superseded(image))
+    }
+
+    /// Whether viewers do not get a file, because it may show what the played version hides.
+    #[must_use]
+    pub fn is_superseded(&self, stored: &StoredFile) -> bool {
+        self.superseded.contains(&stored.file.id)
+    }
+
     /// An asset whose encryption cannot be opened is an error, so that it never plays in the clear.
     pub(crate) fn read(
         row: rows::Asset,
@@ -71,12 +133,15 @@ impl AssetRecord {
         row: rows::Asset,
         files: Vec<rows::File>,
     ) -> Result<Self, NodeError> {
-        Ok(Self {
+        let mut record = Self {
             asset: asset(&row)?,
             scope: Scope { library: row.about.library, key: row.about.key },
             files: files.into_iter().map(StoredFile::read).collect::<Result<_, _>>()?,
             encryption: None,
-        })
+            superseded: BTreeSet::new(),
+        };
+        record.superseded = versions::superseded(&record.descriptions());
+        Ok(record)
     }
 }
 
@@ -84,6 +149,7 @@ impl StoredFile {
     pub(crate) fn read(row: rows::File) -> Result<Self, NodeError> {
         let mut file: AssetFile = serde_json::from_str(&row.about.json).map_err(unreadable)?;
         file.created_at = row.created_at.into();
+        file.origin = file.is_track().then(|| file.track_origin());
         if let Some(probe) = row.probe {
             file.info = Some(serde_json::from_str(&probe.info).map_err(unreadable)?);
             file.playable = probe.is_playable;

@@ -9,6 +9,7 @@ use crate::{
     Fault,
     info::MediaInfo,
     review::{AssetReview, ReviewState},
+    track::{OfferedTrack, TrackMethod, TrackOrigin},
     unit::{Seconds, Timestamp},
 };
 
@@ -162,6 +163,22 @@ pub struct AssetFile {
     pub playable: bool,
     /// Of subtitles, chapters or a summary, as a BCP 47 tag.
     pub language: String,
+    /// Of subtitles or chapters: their name for viewers.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub label: String,
+    /// Of subtitles or chapters: who wrote them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<TrackOrigin>,
+    /// Of a machine's subtitles: how they were made, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<TrackMethod>,
+    /// Whether it was chosen by request: a track above the others of its kind, or a transcode as
+    /// what the asset plays. Of several, the newest counts.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pinned: bool,
+    /// The id of the transcode that it was made from. Absent: it was made from none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub made_from: Option<String>,
     /// The time in the film of a snapshot, or of a piece of a recording.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Seconds>,
@@ -245,6 +262,8 @@ pub struct PlaybackUrls {
     pub licence: Option<String>,
     /// WebVTT, by language.
     pub subtitles: BTreeMap<String, String>,
+    /// The same subtitles, and then the chapters, with their labels and origins.
+    pub tracks: Vec<OfferedTrack>,
     /// Downloads, by file id.
     pub files: BTreeMap<String, String>,
     /// The player's page, for a frame.

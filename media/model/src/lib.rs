@@ -8,12 +8,13 @@
 //! [`info`] what a probe finds; [`location`] inputs and outputs; [`step`] parameters of processing;
 //! [`task`]; [`inspection`]; [`summary`]; [`passage`] parts and highlights; [`review`];
 //! [`language`] tags; [`live`] recording templates; [`audience`] likes and chat; [`encryption`];
-//! [`fault`].
+//! [`track`] subtitles and chapters; [`findings`] of engines; [`fault`].
 
 pub mod asset;
 pub mod audience;
 pub mod encryption;
 pub mod fault;
+pub mod findings;
 pub mod info;
 pub mod inspection;
 pub mod json;
@@ -25,6 +26,7 @@ pub mod review;
 pub mod step;
 pub mod summary;
 pub mod task;
+pub mod track;
 pub mod unit;
 
 pub use self::{

@@ -69,7 +69,8 @@ impl Stream {
             }
             bytes += size;
         }
-        segments.push(segment(first..track.samples.len(), bytes));
+        let last = segment(first..track.samples.len(), bytes);
+        segments.push(Segment { duration: last.duration + track.overhang, ..last });
         Self { track, segments, target_ms }
     }
 

@@ -96,6 +96,7 @@ impl Gate {
         let request = AccessRequest {
             action: Action::Play,
             protocol: Protocol::Hls,
+            app: None,
             stream: asset,
             query,
             referer,
@@ -107,7 +108,9 @@ impl Gate {
         }
 
         checked.map_err(|denied| match denied {
-            AccessDenied::Name => NodeError::from(ErrorCode::AssetNotFound),
+            AccessDenied::Name | AccessDenied::Application => {
+                NodeError::from(ErrorCode::AssetNotFound)
+            }
             AccessDenied::Referer | AccessDenied::Address => {
                 NodeError::new(ErrorCode::NotPermitted, denied)
             }

@@ -7,16 +7,16 @@ use media_model::{asset::FileRole, info::VideoStream};
 
 use crate::access::Pass;
 
-/// The files of a role, oldest first.
+/// The files of a role that viewers may get, oldest first.
 pub(crate) fn with_role(
     record: &AssetRecord,
     role: FileRole,
 ) -> impl DoubleEndedIterator<Item = &StoredFile> {
-    record.files.iter().filter(move |stored| stored.file.role == role)
+    record.files.iter().filter(move |it| it.file.role == role && !record.is_superseded(it))
 }
 
 pub(crate) fn by_id<'a>(record: &'a AssetRecord, id: &str) -> Option<&'a StoredFile> {
-    record.files.iter().find(|stored| stored.file.id == id)
+    record.file(id)
 }
 
 /// What HLS and DASH are made of: the newest renditions, or else the whole film, in HEVC too if
@@ -77,14 +77,16 @@ pub(crate) fn whole(record: &AssetRecord) -> Option<&StoredFile> {
     let mut originals = with_role(record, FileRole::Original);
     let original =
         originals.next().filter(|first| first.file.playable && originals.next().is_none());
-    with_role(record, FileRole::Main).next_back().or(original)
+    record.played_version().or_else(|| with_role(record, FileRole::Main).next_back()).or(original)
 }
 
 /// Whether segments are made of a file. It need not be [`streamed`]: players that began before
 /// newer renditions came go on.
-pub(crate) fn has_segments(stored: &StoredFile) -> bool {
+pub(crate) fn has_segments(record: &AssetRecord, stored: &StoredFile) -> bool {
     match stored.file.role {
+        _ if record.is_superseded(stored) => false,
         FileRole::Main | FileRole::Rendition => true,
+        FileRole::Transcode => stored.file.pinned,
         role => role == FileRole::Original && stored.file.playable,
     }
 }
@@ -102,6 +104,7 @@ const fn is_film(role: FileRole) -> bool {
 /// Whether the holder of a signature may have a file as it is.
 fn is_given_out(record: &AssetRecord, stored: &StoredFile) -> bool {
     match stored.file.role {
+        _ if record.is_superseded(stored) => false,
         FileRole::Original | FileRole::Main | FileRole::Rendition | FileRole::Transcode => {
             record.encryption.is_none()
         }
@@ -124,14 +127,13 @@ pub(crate) fn is_given_to(pass: &Pass, record: &AssetRecord, stored: &StoredFile
 
 /// The image that stands for the asset.
 pub(crate) fn cover(record: &AssetRecord) -> Option<&StoredFile> {
-    by_id(record, record.asset.cover.as_deref()?).filter(|stored| is_given_out(record, stored))
+    record.shown_cover().filter(|stored| is_given_out(record, stored))
 }
 
-/// The newest WebVTT of each language.
+/// The subtitles that are offered, by language.
 pub(crate) fn subtitles(record: &AssetRecord) -> BTreeMap<&str, &StoredFile> {
-    let files = with_role(record, FileRole::Subtitles)
-        .filter(|stored| stored.file.media_type.starts_with("text/vtt"));
-    files.map(|stored| (language(stored).unwrap_or("und"), stored)).collect()
+    let offered = record.offered_subtitles().into_iter();
+    offered.map(|stored| (stored.file.track_language(), stored)).collect()
 }
 
 /// The language that a file was given.

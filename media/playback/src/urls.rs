@@ -8,6 +8,7 @@ use media_model::{
     FaultKind,
     asset::{AssetState, FileRole, PlaybackUrls},
     encryption::DrmSystem,
+    track::OfferedTrack,
     unit::Timestamp,
 };
 use media_package::Protection;
@@ -115,6 +116,15 @@ pub(crate) fn playback_urls(
         .filter(|encryption| encryption::systems(encryption).contains(&DrmSystem::ClearKey));
     let info = asset.info.as_ref().or_else(|| streamed.first()?.file.info.as_ref());
     let signed_until = pass.until_s.map(|until_s| Timestamp(until_s.saturating_mul(1_000)));
+    let subtitles = selection::subtitles(record);
+    let chapters = record.chosen_chapters();
+    let track = |stored: &StoredFile| OfferedTrack {
+        role: stored.file.role,
+        language: stored.file.track_language().into(),
+        label: stored.file.label.clone(),
+        origin: stored.file.track_origin(),
+        url: file(stored),
+    };
     Ok(PlaybackUrls {
         name: asset.name.clone(),
         duration: info.map(|info| info.duration).unwrap_or_default(),
@@ -125,11 +135,12 @@ pub(crate) fn playback_urls(
         mp4: selection::whole(record).filter(is_given_out).map(file),
         cover: selection::cover(record).map(file),
         sprites: newest(FileRole::SpriteIndex),
-        chapters: newest(FileRole::Chapters),
+        chapters: chapters.map(file),
         preview: newest(FileRole::Preview),
         licence: licence
             .map(|encryption| encryption.key_url.clone().unwrap_or_else(|| url("licence"))),
-        subtitles: selection::subtitles(record)
+        tracks: subtitles.values().copied().chain(chapters).map(track).collect(),
+        subtitles: subtitles
             .into_iter()
             .map(|(language, stored)| (language.into(), file(stored)))
             .collect(),

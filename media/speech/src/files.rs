@@ -7,6 +7,7 @@ use media_model::{
     asset::FileRole,
     step::SubtitleFormat,
     summary::{Chapter, Summary},
+    track::TRANSLATION_PREFIX,
 };
 use media_steps::MadeFile;
 
@@ -16,8 +17,6 @@ use crate::{
     transcript::{Transcript, milliseconds},
 };
 
-/// What the name of a translation begins with in the library.
-pub(crate) const TRANSLATION: &str = "translation-";
 const WEBVTT: &str = "text/vtt";
 
 /// Subtitles in the film's own language.
@@ -83,7 +82,7 @@ async fn subtitles(
             format!("{stem}_{language}.{extension}")
         }
         (None, false) => format!("subtitles-{language}.{extension}"),
-        (None, true) => format!("{TRANSLATION}{language}.{extension}"),
+        (None, true) => format!("{TRANSLATION_PREFIX}{language}.{extension}"),
     };
     let content = text::write(cues, format, language);
     save(work, content, name, (FileRole::Subtitles, media_type), language).await

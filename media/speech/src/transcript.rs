@@ -2,14 +2,9 @@
 
 use std::ops::Range;
 
-use media_model::{
-    Fault, FaultKind,
-    asset::{AssetFile, FileRole},
-    unit::Seconds,
-};
+use media_model::{Fault, FaultKind, asset::AssetFile, track, unit::Seconds};
 
 use crate::{
-    files::TRANSLATION,
     language,
     text::{self, Cue},
 };
@@ -69,22 +64,20 @@ impl Transcript {
     }
 }
 
-/// The subtitles among an asset's files, oldest first, that a step reads: those in the `wanted`
-/// language, else in the first one that is no translation. Of that language, the newest.
+/// The subtitles among an asset's files, oldest first, that a step reads: those that viewers get in
+/// the `wanted` language, or without one the chosen track.
 #[must_use]
 pub fn choose_subtitles<'a>(
     files: &[&'a AssetFile],
     wanted: Option<&str>,
 ) -> Option<&'a AssetFile> {
-    let all = || files.iter().copied().filter(|file| file.role == FileRole::Subtitles);
-    let single = || all().filter(|file| !file.language.contains("-x-"));
-    let first = match wanted.and_then(language::any_tag) {
-        Some(tag) => all().find(|file| file.language == tag).or_else(|| {
-            single().find(|file| language::primary(&file.language) == language::primary(&tag))
-        }),
-        None => single().min_by_key(|file| file.name.starts_with(TRANSLATION)),
-    }?;
-    all().rfind(|file| file.language == first.language)
+    let Some(tag) = wanted.and_then(language::any_tag) else {
+        return track::chosen_subtitles(files);
+    };
+    let mut related = track::offered_subtitles(files);
+    related.retain(|file| language::primary(&file.language) == language::primary(&tag));
+    let exact = related.iter().copied().find(|file| file.language == tag);
+    exact.or_else(|| track::chosen_subtitles(&related))
 }
 
 pub(crate) fn milliseconds(time: Seconds) -> u32 {

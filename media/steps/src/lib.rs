@@ -24,8 +24,8 @@ pub use self::{
     plan::decoding::Decoding,
     presets::presets,
     step::{
-        EMBEDDED_SUBTITLES_PREFIX, SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, inputs, run, slate,
+        CAPTION_COLUMNS, CAPTION_FILES, SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, inputs, run, slate,
         watermark_live,
     },
-    work::{MadeFile, StepOutcome, StepWork},
+    work::{Cut, MadeFile, StepOutcome, StepWork},
 };

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, io, path::PathBuf};
 
 use media_model::{
-    Fault, FaultKind, asset::FileRole, info::MediaInfo, inspection::InspectionReport,
-    location::MediaInput, step::ErasedArea, unit::Seconds,
+    Fault, FaultKind, asset::FileRole, findings::Findings, info::MediaInfo,
+    inspection::InspectionReport, location::MediaInput, step::ErasedArea, unit::Seconds,
 };
 use media_sandbox::Workspace;
 use tokio::{fs, io::AsyncReadExt as _};
@@ -46,6 +46,8 @@ pub struct MadeFile {
     pub playable: bool,
     /// Of subtitles, as a BCP 47 tag.
     pub language: String,
+    /// Of subtitles: their name for viewers.
+    pub label: String,
     /// The time in the input of a snapshot.
     pub at: Option<Seconds>,
     /// Segments and the playlists of renditions are exported first, and are not listed.
@@ -67,6 +69,20 @@ pub struct StepOutcome {
     pub warnings: Vec<String>,
     /// The logos and subtitles that were found and erased.
     pub erased: Vec<ErasedArea>,
+    /// Of `edit`: what it shows of each clip's input. Empty if that is not known, as where clips
+    /// begin at key frames.
+    pub cuts: Vec<Cut>,
+    /// How much its engines found.
+    pub found: Findings,
+}
+
+/// A stretch of an input within a result.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Cut {
+    /// In seconds of the input.
+    pub start: f64,
+    /// How long it lasts in the result.
+    pub seconds: f64,
 }
 
 impl StepWork<'_> {

@@ -4,18 +4,25 @@
 //! line that cannot be read.
 //!
 //! Codemap: `charset` bytes to text; `srt` SRT and WebVTT; `markup` their tags and entities; `ass`
-//! ASS and SSA; `ttml` TTML; `cue` the result.
+//! ASS and SSA; `ttml` TTML; `cue` the result; `chapters`; `excerpts` cues for a video that was
+//! cut.
 
 mod ass;
+mod chapters;
 mod charset;
 mod cue;
+mod excerpts;
 mod markup;
 mod srt;
 #[cfg(test)]
 mod tests;
 mod ttml;
 
-pub use self::charset::{EncodingHints, decode};
+pub use self::{
+    chapters::{CHAPTERS_MAX, to_chapters, write_chapters},
+    charset::{EncodingHints, decode},
+    excerpts::CueList,
+};
 
 /// The format of a subtitle file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +69,9 @@ pub enum SubtitleError {
         /// The encoding's name.
         encoding: &'static str,
     },
+    /// It has more chapters than a player can show.
+    #[error("the file has more than {CHAPTERS_MAX} chapters")]
+    TooManyChapters,
     /// A line cannot be read.
     #[error("line {line}: {cause}")]
     Syntax {
@@ -77,11 +87,13 @@ pub enum SubtitleError {
 /// # Errors
 /// The file cannot be decoded, has no cue, or has a line that cannot be read.
 pub fn to_webvtt(file: &[u8], hints: EncodingHints<'_>) -> Result<String, SubtitleError> {
-    let text = decode(file, hints)?;
-    let blocks = match SubtitleFormat::of(&text) {
-        format @ (SubtitleFormat::WebVtt | SubtitleFormat::Srt) => srt::read(&text, format)?,
-        SubtitleFormat::Ass => cue::sorted(ass::read(&text)?),
-        SubtitleFormat::Ttml => cue::sorted(ttml::read(&text)?),
-    };
-    cue::write(&blocks)
+    cue::write(&read(&decode(file, hints)?)?)
+}
+
+fn read(text: &str) -> Result<Vec<cue::Block>, SubtitleError> {
+    Ok(match SubtitleFormat::of(text) {
+        format @ (SubtitleFormat::WebVtt | SubtitleFormat::Srt) => srt::read(text, format)?,
+        SubtitleFormat::Ass => cue::sorted(ass::read(text)?),
+        SubtitleFormat::Ttml => cue::sorted(ttml::read(text)?),
+    })
 }

@@ -78,10 +78,11 @@ pub(crate) fn originals(record: &AssetRecord) -> impl Iterator<Item = &StoredFil
     record.originals()
 }
 
-/// The file that holds all of an asset: its original, unless that is in pieces or was not kept.
+/// The file that holds all of an asset: its played version, or else its original, unless that is in
+/// pieces or was not kept.
 pub(crate) fn source_file(record: &AssetRecord) -> Option<&StoredFile> {
     let single = originals(record).next().filter(|_| originals(record).count() == 1);
-    single.or_else(|| record.files_of(FileRole::Main).next())
+    record.played_version().or(single).or_else(|| record.files_of(FileRole::Main).next())
 }
 
 impl Tasks {

@@ -19,6 +19,7 @@ const DECISIONS: &[&str] = &[
     "cancel",
     "chat",
     "clear",
+    "coversRecordings",
     "deleteMessage",
     "disabled",
     "enabled",
@@ -82,8 +83,16 @@ const COUNTED: &[&str] =
 /// On other routes, `to` is a phone number.
 const TRANSFER: &str = "PUT /v1/groups/{group}/owner";
 /// Parts of the routes whose bodies are files or credentials.
-const UNREAD_ROUTES: [&str; 7] =
-    ["/uploads", "/original", "/cover", "/subtitles/", "/slide", "/v1/console/", "/v1/operators"];
+const UNREAD_ROUTES: [&str; 8] = [
+    "/uploads",
+    "/original",
+    "/cover",
+    "/subtitles/",
+    "/chapters",
+    "/slide",
+    "/v1/console/",
+    "/v1/operators",
+];
 
 /// The most bytes of a list's items. The others are counted.
 const LIST_BYTES_MAX: usize = 200;

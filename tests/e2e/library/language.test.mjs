@@ -125,8 +125,8 @@ scenario("the player shows a summary's chapters, whatever the model calls them",
   await page.mouse.move(mark.x + 20, line.y + line.height / 2);
   assert.deepEqual([await read(".preview .title", (one) => one.innerText), await read(".chapter", (one) => one.innerText)], [title, "Ships"]);
   await page.click("stoa-player >>> [aria-label=Settings]");
-  assert.equal(await read("[aria-label=Subtitles]", ({ options }) => options[1].text), "Deutsch + English");
-  await page.select("stoa-player >>> [aria-label=Chapter]", "1");
+  assert.equal(await read("[aria-label=Subtitles]", ({ options }) => options[1].text), "Deutsch + English (automatic)");
+  await page.select("stoa-player >>> [aria-label='Chapter (automatic)']", "1");
   await until("the second chapter to be named", async () => (await read(".chapter", (one) => one.innerText)) === title);
   assert.equal(await page.$eval("stoa-player", (player) => Math.round(player.currentTime)), 14);
 });

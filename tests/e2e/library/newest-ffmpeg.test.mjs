@@ -32,7 +32,7 @@ after(() => speech.close().closeAllConnections());
 const config = `[[library.sources.folders]]\nname = "files"\npath = "${scratch}"
   [media.speech]\nserver_url = "http://127.0.0.1:${speech.address().port}/v1"
   [[media.renditions.ladder]]\nheight = 72\nbitrate_kbps = 100
-  [[media.renditions.ladder]]\nheight = 64\nbitrate_kbps = 100`;
+  [[media.renditions.ladder]]\nheight = 64\nbitrate_kbps = 100\ncodec = "h265"`;
 const shared = stage({ node: { config, env: { ...EAGER, PATH: newestFfmpegPath(), ...OPEN_STREAMS, ...LOCAL_URLS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
 const library = () => new LibraryClient(shared.node);
 
@@ -120,16 +120,18 @@ extended("an inspection finds black video, and that a file is cut off", shared, 
 extended("a live stream gets renditions and a watermark, and is inspected", shared, async ({ room, later }) => {
   const black = await film("black.flv", { seconds: 20, video: `color=black:s=${SIZE}:r=25` });
   const watermarks = [{ svg: '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><rect width="9" height="9" fill="#fff"/></svg>', width: "25%" }];
-  const task = await library().ask("POST", `/v1/streams/${room}/tasks`, { inspect: {}, watermark: { watermarks }, startWithin: "10min" });
+  const captions = { parameters: { language: "en" }, burnIn: true };
+  const task = await library().ask("POST", `/v1/streams/${room}/tasks`, { inspect: {}, watermark: { watermarks }, captions, startWithin: "10min" });
   const push = ["-v", "error", "-nostdin", "-re", "-stream_loop", "-1", "-i", black, "-c", "copy", "-f", "flv"];
   const encoder = spawn("ffmpeg", [...push, `rtmp://127.0.0.1:${shared.node.base + 11}/live/${room}`], { stdio: "ignore" });
   later({ close: async () => void encoder.kill("SIGKILL") });
   later({ close: () => library().ask("DELETE", `/v1/streams/${room}/tasks/${task.id}`) });
 
-  for (const height of [72, 64]) {
+  for (const [height, codec] of [[72, "h264"], [64, "hevc"]]) {
     const playlist = library().url(`/live/${room}/${height}/index.m3u8`);
     await until(`a segment of ${height} lines`, async () => (await (await fetch(playlist)).text()).includes("#EXTINF"));
-    assert.equal((await ffprobe(playlist, "-analyzeduration", "1")).video.height, height);
+    const { video } = await ffprobe(playlist, "-analyzeduration", "1");
+    assert.deepEqual([video.height, video.codec_name], [height, codec]);
   }
 
   const firstFrame = ["-v", "error", "-i", library().url(`/live/${task.watermark.stream}.flv`), "-frames:v", "1", "-pix_fmt", "gray", "-f", "rawvideo", "-"];
@@ -175,3 +177,17 @@ async function newestSegment(stream) {
   writeFileSync(path, Buffer.concat(await Promise.all(names.map(async (name) => (await download(name)).bytes()))));
   return path;
 }
+
+extended("chapters are read, audio is measured, and an edit and a played transcode keep a second language", shared, async () => {
+  const [marks, path] = ["marks.txt", "dubbed.mkv"].map((name) => join(scratch, name));
+  writeFileSync(marks, ";FFMETADATA1\n[CHAPTER]\nTIMEBASE=1/1\nSTART=0\nEND=6\ntitle=All\n");
+  await ffmpeg("-i", clip, "-i", marks, ..."-map 0 -map 0:a -map_chapters 1 -c:v copy -c:a ac3 -metadata:s:a:1 language=ger".split(" "), path);
+  const { id: asset } = await library().upload(path);
+  assert.ok((await library().play(asset)).chapters);
+  assert.equal((await library().ask("GET", `/v1/tasks?prepare=true&asset=${asset}`)).tasks[0].steps[0].warnings, undefined);
+
+  const steps = [{ kind: "edit", parameters: { clips: [{ start: 4 }, { end: 1 }] } }, { kind: "transcode", parameters: { play: true } }];
+  for (const { files, fault } of (await library().task({ input: { asset }, steps })).steps) {
+    assert.deepEqual(files[0]?.info.audio.map(({ language }) => language), ["", "deu"], fault?.message);
+  }
+});

@@ -204,3 +204,79 @@ extended("HDR is declared by its colr box or else by its stream, and all playlis
   const streams = await streamsOf(library().url((await library().play(id)).hls));
   assert.deepEqual(streams.map(({ playlist }) => /TARGETDURATION:(\d+)/.exec(playlist)[1]), ["9", "9"]);
 });
+
+const WEBVTT = "WEBVTT\n\n00:00.500 --> 00:01.500\nFirst\n\n00:02.500 --> 00:03.500\nSecond\n";
+
+extended("an author's chapters and the titles of tracks are offered, and uploaded chapters go before them", shared, async () => {
+  const marks = [[0, "Opening"], [2, "Q & A"]].map(([at, title]) => `[CHAPTER]\nTIMEBASE=1/1\nSTART=${at}\nEND=${at + 2}\ntitle=${title}\n`);
+  writeFileSync(join(scratch, "marks.txt"), `;FFMETADATA1\n${marks.join("")}`);
+  const texts = `${cues("named.srt", "Hi")} -i ${join(scratch, "marks.txt")} -map 0 -map 1 -map_chapters 2 -metadata:s:s language=eng -metadata:s:s title=SDH`;
+  const id = await ready(await make("chapters.mkv", VIDEO, texts, H264));
+  const { tracks, chapters, hls, dash } = await library().play(id);
+  assert.deepEqual(tracks.map(({ role, label, origin }) => [role, label, origin]), [["subtitles", "SDH", "file"], ["chapters", "", "file"]]);
+  assert.match(await textOf(library().url(chapters)), /00:00:02\.000 --> 00:00:04\.000\nQ &amp; A\n$/);
+  assert.match(await textOf(library().url(hls)), /NAME="SDH"/);
+  assert.ok((await ffprobe(library().url(dash))).video);
+
+  await library().ask("PUT", `/v1/assets/${id}/chapters`, Buffer.from("0:00 One\n0:03 Two"));
+  const split = await library().task({ input: { asset: id }, steps: [{ kind: "split", parameters: { by: "shots", listOnly: true } }] });
+  assert.match(`${split.steps[0].warnings}`, /chapters are stored, but viewers keep those that were uploaded/);
+  assert.match(await textOf(library().url((await library().play(id)).chapters)), /00:00:03\.000 --> 00:00:04\.000\nTwo\n$/);
+});
+
+extended("an edit inherits encryption, expiry, languages and subtitles, and a copy says what it leaves behind", shared, async () => {
+  const languages = "-metadata:s:a:0 language=eng -metadata:s:a:1 language=spa";
+  const id = await ready(await make("dubbed.mp4", VIDEO, tone(400), tone(600), "-map 0 -map 1 -map 2", H264, languages));
+  const { expiresAt } = await library().ask("PATCH", `/v1/assets/${id}`, { expiresAt: "2999-01-01" });
+  await library().ask("PUT", `/v1/assets/${id}/subtitles/en`, Buffer.from(WEBVTT));
+  await library().ask("PUT", `/v1/assets/${id}/encryption`, {});
+  const edit = (parameters) => library().task({ input: { asset: id }, steps: [{ kind: "edit", parameters }] });
+
+  const { asset, steps } = await edit({ clips: [{ start: 2 }, { end: 2 }] });
+  assert.deepEqual([steps[0].fault, steps[0].warnings], [undefined, undefined]);
+  assert.equal((await library().prepared(asset)).expiresAt, expiresAt);
+  const { mp4, subtitles } = await library().play(asset);
+  assert.equal(mp4, undefined);
+  assert.match(await textOf(library().url(subtitles.en)), /00\.500 --> 00:00:01\.500\nSecond\n\n00:00:02\.500 --> 00:00:03\.500\nFirst\n$/);
+  await library().ask("DELETE", `/v1/assets/${asset}/encryption`);
+  await offers(asset, ["en", "es"], [heard(400), heard(600)]);
+
+  const copy = await edit({ clips: [{ start: 1.5 }], atKeyFrames: true });
+  assert.match(`${copy.steps[0].warnings}`, /subtitles in en are left behind.*1 of 2 audio tracks are kept/);
+});
+
+extended("a transcode becomes what the asset plays, and nothing of the original is given out until that is undone", shared, async () => {
+  const languages = "-metadata:s:a:0 language=eng -metadata:s:a:1 language=spa";
+  const id = await ready(await make("secret.mp4", VIDEO, tone(400), tone(600), "-map 0 -map 1 -map 2", H264, languages));
+  const before = await library().play(id);
+  const [{ segments: [segment] }] = await streamsOf(library().url(before.hls));
+  const statuses = () => Promise.all([before.mp4, before.cover, segment].map(async (url) => (await fetch(library().url(url))).status));
+
+  const erase = [{ x: 0, y: 0, width: 32, height: 18 }];
+  await done(id, { kind: "transcode", parameters: { play: true, picture: { erase } } });
+  assert.deepEqual(await statuses(), [404, 404, 404]);
+  await offers(id, ["en", "es"], [heard(400), heard(600)]);
+  await done(id, { kind: "sprites" });
+  const { files } = await library().ask("GET", `/v1/assets/${id}/files`);
+  const version = files.find(({ pinned }) => pinned).id;
+  const after = await library().play(id);
+  assert.ok(after.mp4.includes(version) && after.cover && after.sprites);
+  assert.deepEqual(Object.keys(after.files).sort(), files.filter((file) => [file.id, file.madeFrom].includes(version)).map((file) => file.id).sort());
+  assert.equal((await library().send("DELETE", `/v1/assets/${id}/files/${version}`)).body.code, 8006);
+
+  await library().ask("DELETE", `/v1/assets/${id}/played`);
+  assert.deepEqual(await statuses(), [200, 200, 200]);
+  assert.deepEqual(await library().ask("PUT", `/v1/assets/${id}/played`, { file: version }), { file: version, warnings: [] });
+  assert.deepEqual(await statuses(), [404, 404, 404]);
+});
+
+extended("slides at the end of a silent recording count, however their frames are ordered", shared, async () => {
+  const slides = "-f lavfi -i testsrc2=s=64x36:r=10:d=60 -vf select=lt(t\\,2)+not(mod(n+1\\,200)) -fps_mode vfr";
+  for (const [name, coding] of [["slides.webm", "-c:v libvpx -deadline realtime"], ["slides.mp4", "-c:v libx264"], ["slides.mkv", "-c:v libx264"]]) {
+    const id = await ready(await make(name, slides, coding));
+    const { duration, dash } = await library().play(id);
+    const [, packaged] = /mediaPresentationDuration="PT(.*?)S"/.exec(await textOf(library().url(dash)));
+    const [{ files, fault }] = (await library().task({ input: { asset: id }, steps: [{ kind: "transcode" }] })).steps;
+    assert.deepEqual([duration, packaged, files[0]?.info.duration].map(Math.round), [60, 60, 60], `${name}: ${fault?.message}`);
+  }
+});

@@ -22,6 +22,7 @@ export interface Controlled extends Renditions {
 export class Controls {
   readonly element: HTMLElement;
   readonly timeline: Timeline;
+  private hasAutomaticChapters = false;
   private readonly start = button("start", () => this.toggle());
   private readonly playing = button("", () => this.toggle());
   private readonly mute = button("", () => (this.video.muted = !this.video.muted));
@@ -64,7 +65,8 @@ export class Controls {
     this.render();
   }
 
-  showChapters(chapters: readonly Chapter[]): void {
+  showChapters(chapters: readonly Chapter[], areAutomatic = false): void {
+    this.hasAutomaticChapters = areAutomatic;
     this.timeline.chapters = chapters;
     this.render();
   }
@@ -114,7 +116,7 @@ export class Controls {
   }
 
   private showMenu(on: boolean): void {
-    this.menu.replaceChildren(...(on ? settingsRows(this.video, this.player, this.isLive, this.timeline.chapters) : []));
+    this.menu.replaceChildren(...(on ? settingsRows(this.video, this.player, this.isLive, this.timeline.chapters, this.hasAutomaticChapters) : []));
     show(this.menu, on);
     setAttr(this.settings, "aria-expanded", String(on));
     this.menu.querySelector<HTMLElement>("label:not([hidden]) select")?.focus();

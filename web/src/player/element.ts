@@ -176,7 +176,7 @@ export class StoaPlayer extends HTMLElement {
     this.#engine = await attach(this.video, source, { start, signal, failed });
   }
 
-  #present({ name, isLive, cover, sprites, chapters }: Source, signal: AbortSignal): void {
+  #present({ name, isLive, cover, sprites, chapters, hasAutomaticChapters }: Source, signal: AbortSignal): void {
     const { timeline } = this.#controls;
     this.#controls.describe(name, isLive);
     setAttr(this.video, "poster", this.getAttribute("poster") ?? cover);
@@ -187,7 +187,7 @@ export class StoaPlayer extends HTMLElement {
     if (sprites !== undefined) load(sprites, (webvtt) => (timeline.thumbnails = readSprites(webvtt, sprites)));
     if (chapters === undefined) return;
     load(chapters, (webvtt) => {
-      this.#controls.showChapters(readChapters(webvtt));
+      this.#controls.showChapters(readChapters(webvtt), hasAutomaticChapters);
       this.#tell("chapters", { chapters: this.chapters });
     });
   }

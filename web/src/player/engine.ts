@@ -128,5 +128,5 @@ function natively(video: HTMLVideoElement, { isLive, subtitles }: Source, url: s
 }
 
 function addTracks(video: HTMLVideoElement, subtitles: Source["subtitles"]): HTMLTrackElement[] {
-  return subtitles.map(([srclang, src]) => video.appendChild(h("track", { attrs: { kind: "subtitles", srclang, src } })));
+  return subtitles.map(([srclang, src, label]) => video.appendChild(h("track", { attrs: { kind: "subtitles", srclang, src, label } })));
 }

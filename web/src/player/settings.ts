@@ -4,6 +4,7 @@ import { clock } from "../core/clock";
 import { h, show } from "../core/dom";
 import { t } from "../words/player";
 import { chapterAt, type Chapter } from "./chapters";
+import { AUTOMATIC_MARK } from "./source";
 
 export const SPEEDS = [0.5, 0.75, 1, 1.25, 1.5, 2];
 
@@ -25,7 +26,7 @@ export function showSubtitles(video: HTMLVideoElement, chosen: number): void {
 }
 
 /** A menu for the present state. Choices without an alternative are left out. */
-export function settingsRows(video: HTMLVideoElement, player: Renditions, isLive: boolean, chapters: readonly Chapter[]): HTMLElement[] {
+export function settingsRows(video: HTMLVideoElement, player: Renditions, isLive: boolean, chapters: readonly Chapter[], areAutomatic: boolean): HTMLElement[] {
   const heights = player.qualities.length > 1 ? player.qualities : [];
   const tracks = subtitleTracks(video);
   const shown = tracks.findIndex(({ mode }) => mode === "showing");
@@ -36,7 +37,7 @@ export function settingsRows(video: HTMLVideoElement, player: Renditions, isLive
     choice(t("speed"), speeds, video.playbackRate, (speed) => (video.playbackRate = speed)),
     choice(t("audio"), audioNames(player.audioTracks).map((name, index): Choice => [index, name]), player.audioTrack, (index) => (player.audioTrack = index)),
     choice(t("subtitles"), [[-1, t("off")], ...tracks.map((track, index): Choice => [index, trackName(track)])], shown, (index) => showSubtitles(video, index)),
-    choice(t("chapter"), titles, chapterAt(chapters, video.currentTime), (index) => (video.currentTime = chapters[index]?.start ?? 0)),
+    choice(marked(t("chapter"), areAutomatic), titles, chapterAt(chapters, video.currentTime), (index) => (video.currentTime = chapters[index]?.start ?? 0)),
   ];
 }
 
@@ -57,10 +58,19 @@ function audioNames(languages: string[]): string[] {
   return names.map((name, index) => (names.filter((other) => other === name).length > 1 ? `${name} ${index + 1}` : name));
 }
 
-/** Both languages for a tag such as `de-x-en`; with its number for one such as `de-x-2`. */
+const marked = (name: string, isAutomatic: boolean) => (isAutomatic ? t("automatic", { name }) : name);
+
+/** The name that its owner gave a track, or else its language. */
 function trackName({ label, language }: TextTrack): string {
+  const isAutomatic = label.endsWith(AUTOMATIC_MARK);
+  const name = isAutomatic ? label.slice(0, -AUTOMATIC_MARK.length) : label;
+  return marked(name === "" || name === language ? tagName(language) : name, isAutomatic);
+}
+
+/** Both languages for a tag such as `de-x-en`; with its number for one such as `de-x-2`. */
+function tagName(language: string): string {
   const [first = "", second] = language.split("-x-");
-  const name = languageName(first) ?? (label || t("on"));
+  const name = languageName(first) ?? t("on");
   if (second === undefined) return name;
   return /^\d+$/.test(second) ? `${name} ${second}` : `${name} + ${languageName(second) ?? t("original")}`;
 }

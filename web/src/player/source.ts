@@ -2,6 +2,9 @@
 
 import { en } from "../words/player/en";
 
+/** Ends the name of subtitles that a machine wrote. */
+export const AUTOMATIC_MARK = " (automatic)";
+
 /** Absolute URLs. */
 export interface Source {
   name: string;
@@ -11,9 +14,11 @@ export interface Source {
   cover?: string;
   sprites?: string;
   chapters?: string;
+  /** Whether a machine wrote the chapters. */
+  hasAutomaticChapters?: boolean;
   licence?: string;
-  /** WebVTT by language. */
-  subtitles: [language: string, url: string][];
+  /** WebVTT by language, each with the name that it has in HLS. */
+  subtitles: [language: string, url: string, name: string][];
 }
 
 /** Why nothing plays. Its message is English, because programs get it. */
@@ -27,7 +32,10 @@ export class PlayerError extends Error {
   }
 }
 
-type Urls = Partial<Record<"name" | "hls" | "mp4" | "cover" | "sprites" | "chapters" | "licence", string>> & { subtitles?: Record<string, string> };
+type Urls = Partial<Record<"name" | "hls" | "mp4" | "cover" | "sprites" | "chapters" | "licence", string>> & {
+  subtitles?: Record<string, string>;
+  tracks?: { role: string; language: string; label: string; origin: string }[];
+};
 
 /** The error of an HTTP status; 0: there was no response. */
 export function errorOf(status: number, isLive: boolean): PlayerError {
@@ -45,6 +53,11 @@ export async function assetSource(server: URL, asset: string, token: string, sig
   if (!response?.ok) throw errorOf(response?.status ?? 0, false);
   const urls = (await response.json()) as Urls;
   const absolute = (url: string | undefined) => url && new URL(url, server).href;
+  const tracks = urls.tracks ?? [];
+  const nameOf = (language: string) => {
+    const track = tracks.find((track) => track.role === "subtitles" && track.language === language);
+    return (track?.label || language) + (track?.origin === "machine" ? AUTOMATIC_MARK : "");
+  };
   return {
     name: urls.name ?? "",
     isLive: false,
@@ -53,8 +66,9 @@ export async function assetSource(server: URL, asset: string, token: string, sig
     cover: absolute(urls.cover),
     sprites: absolute(urls.sprites),
     chapters: absolute(urls.chapters),
+    hasAutomaticChapters: tracks.some(({ role, origin }) => role === "chapters" && origin === "machine"),
     licence: absolute(urls.licence),
-    subtitles: Object.entries(urls.subtitles ?? {}).map(([language, url]) => [language, new URL(url, server).href]),
+    subtitles: Object.entries(urls.subtitles ?? {}).map(([language, url]) => [language, new URL(url, server).href, nameOf(language)]),
   };
 }
 

@@ -1,31 +1,31 @@
-//! The files of an asset: listing and deleting them, and uploading a cover or subtitles.
+//! The files of an asset: listing and deleting them, uploading a cover, and choosing what plays.
 
 use std::io::Cursor;
 
 use axum::{
     body::{Body, Bytes},
     extract::State,
-    http::{HeaderMap, header},
-    response::Response,
+    http::{HeaderMap, StatusCode},
+    response::{IntoResponse as _, Response},
 };
 use media_api::{
-    Endpoints, Error, LibraryCaller, Operation, PathParameters, Right, id, json, schemas,
+    Endpoints, Error, LibraryCaller, LibraryRequest, Operation, PathParameters, Right, id, json,
+    schemas,
 };
 use media_model::{
     Fault,
     asset::{AssetFile, FileRole},
-    language::language_tag,
 };
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use storage_formats::MediaType;
 
 use super::assets::change;
-use crate::{AssetEdit, AssetRecord, Change, EncodingHints, Library, StoredFile, to_webvtt};
+use crate::{AssetEdit, AssetRecord, Change, Library, StoredFile, check_version};
 
 const COVER_BYTES_MAX: usize = 10 << 20;
-const SUBTITLES_BYTES_MAX: usize = 4 << 20;
+const PLAYED: &str = "/v1/assets/{id}/played";
 
 /// The files of an asset.
 #[derive(Serialize, JsonSchema)]
@@ -34,19 +34,37 @@ struct AssetFileList {
     files: Vec<AssetFile>,
 }
 
+/// The transcode that an asset is to play in place of its original.
+#[derive(Deserialize, JsonSchema)]
+struct NewPlayedVersion {
+    /// The id of a transcode of the whole asset, in MP4.
+    file: String,
+}
+
+/// The transcode that an asset plays in place of its original.
+#[derive(Serialize, JsonSchema)]
+struct PlayedVersion {
+    /// Its id.
+    file: String,
+    /// What viewers no longer get.
+    warnings: Vec<String>,
+}
+
 pub(super) fn endpoints() -> Endpoints<Library> {
     let of_file = |route, summary| Operation::new(route, None, "AssetFile", summary);
     let upload = |route, summary| Operation::new(route, Operation::FILE, "AssetFile", summary);
     let all = ("GET", "/v1/assets/{id}/files");
     let cover = "Makes the body, a JPEG, PNG, WebP, GIF or AVIF image, the asset's cover.";
-    let subtitles =
-        "Makes the body, WebVTT, SRT, ASS or TTML, the asset's subtitles in a language.";
+    let play = "Lets viewers and later steps get a transcode in place of the original.";
+    let play = Operation::new(("PUT", PLAYED), Some("NewPlayedVersion"), "PlayedVersion", play);
+    let revert = Operation::new(("DELETE", PLAYED), None, "", "Lets the original play again.");
     Endpoints::default()
         .route(Operation::new(all, None, "AssetFileList", "The files of an asset."), list)
         .route(of_file(("DELETE", "/v1/assets/{id}/files/{file}"), "Deletes a file."), delete)
         .route(upload(("PUT", "/v1/assets/{id}/cover"), cover), put_cover)
-        .route(upload(("PUT", "/v1/assets/{id}/subtitles/{language}"), subtitles), put_subtitles)
-        .with_schemas(schemas!(AssetFileList))
+        .route(play, put_played)
+        .route(revert, delete_played)
+        .with_schemas(schemas!(AssetFileList, NewPlayedVersion, PlayedVersion))
 }
 
 async fn list(
@@ -65,8 +83,11 @@ async fn delete(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
-    let doomed = record.files.iter().find(|stored| stored.file.id == file);
-    let doomed = doomed.ok_or(ErrorCode::FileNotFound)?;
+    let doomed = record.file(&file).ok_or(ErrorCode::FileNotFound)?;
+    if record.played_version().is_some_and(|version| version.file.id == file) {
+        let message = "viewers would get the original again; choose that first, or another version";
+        return Err(NodeError::new(ErrorCode::StillInUse, message).into());
+    }
     if is_needed(&record, &doomed.file) {
         let message = "the asset plays from this file; delete the asset instead";
         return Err(NodeError::new(ErrorCode::StillInUse, message).into());
@@ -114,57 +135,67 @@ fn clean_image(upload: &[u8]) -> Result<(&'static str, Vec<u8>), Error> {
     Ok((found.media_type.mime(), clean))
 }
 
-async fn put_subtitles(
+async fn put_played(
     State(library): State<Library>,
-    PathParameters((id, language)): PathParameters<(String, String)>,
-    caller: LibraryCaller,
-    headers: HeaderMap,
-    body: Body,
+    PathParameters(id): PathParameters<String>,
+    request: LibraryRequest,
 ) -> Result<Response, Error> {
-    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
-    let language = language_tag(&language)
-        .ok_or_else(|| Error::field("language", "a tag such as en or zh-Hans is expected"))?;
-    let webvtt = convert(read(body, SUBTITLES_BYTES_MAX).await?, &headers, &language).await?;
-    let subtitles = record.files_of(FileRole::Subtitles);
-    let replaced = subtitles.filter(|old| old.file.language.eq_ignore_ascii_case(&language));
-    let changes = replaced.map(removal).collect();
-    let file = new_file(FileRole::Subtitles, format!("{language}.vtt"), "text/vtt");
-    add(&library, &headers, &record, AssetFile { language, ..file }, webvtt.into(), changes).await
+    let record = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?;
+    let NewPlayedVersion { file } = request.body()?;
+    let version = record.file(&file).ok_or(ErrorCode::FileNotFound)?;
+    let info = record.asset.info.as_ref().ok_or(ErrorCode::AssetNotReady)?;
+    let missed = check_version(info, &version.file).map_err(|cause| Error::field("file", cause))?;
+
+    let mut changes = unpinning(&record, FileRole::Transcode);
+    changes.push(description(version, AssetFile { pinned: true, ..version.file.clone() }));
+    change(&library, &request.parts.headers, &record.asset, changes).await?;
+
+    let record = library.find_to_edit(&record.scope, &id).await?;
+    let has_lost_cover = record.asset.cover.is_some() && record.shown_cover().is_none();
+    let no_cover = "viewers get no cover until one is uploaded, or a snapshot is taken";
+    let warnings = missed.into_iter().chain(has_lost_cover.then(|| no_cover.into())).collect();
+    Ok(json(&PlayedVersion { file, warnings }))
 }
 
-/// An upload as WebVTT. Detecting its encoding takes too long for the reactor.
-async fn convert(upload: Bytes, headers: &HeaderMap, language: &str) -> Result<String, Error> {
-    let charset = charset(headers).map(str::to_owned);
-    let language = language.to_owned();
-    let converted = tokio::task::spawn_blocking(move || {
-        to_webvtt(&upload, EncodingHints { charset: charset.as_deref(), language: &language })
-    });
-    converted.await.map_err(|_| Error::Internal)?.map_err(|error| Error::field("subtitles", error))
+async fn delete_played(
+    State(library): State<Library>,
+    PathParameters(id): PathParameters<String>,
+    request: LibraryRequest,
+) -> Result<Response, Error> {
+    let record = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?;
+    let changes = unpinning(&record, FileRole::Transcode);
+    change(&library, &request.parts.headers, &record.asset, changes).await?;
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// The parameter `charset` of the `Content-Type`.
-fn charset(headers: &HeaderMap) -> Option<&str> {
-    let content_type = headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
-    let mut parameters = content_type.split(';').filter_map(|parameter| parameter.split_once('='));
-    let (_, value) = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))?;
-    Some(value.trim().trim_matches('"'))
+/// The changes after which no file of a role is pinned.
+pub(super) fn unpinning(record: &AssetRecord, role: FileRole) -> Vec<Change> {
+    let pinned = record.files_of(role).filter(|stored| stored.file.pinned);
+    let unpin = |stored: &StoredFile| {
+        description(stored, AssetFile { pinned: false, ..stored.file.clone() })
+    };
+    pinned.map(unpin).collect()
 }
 
-async fn read(body: Body, limit: usize) -> Result<Bytes, Error> {
+pub(super) fn description(stored: &StoredFile, file: AssetFile) -> Change {
+    Change::EditFile { asset: stored.asset.clone(), file }
+}
+
+pub(super) async fn read(body: Body, limit: usize) -> Result<Bytes, Error> {
     axum::body::to_bytes(body, limit).await.map_err(|_| Error::TooLarge { limit })
 }
 
-fn new_file(role: FileRole, name: String, media_type: &str) -> AssetFile {
+pub(super) fn new_file(role: FileRole, name: String, media_type: &str) -> AssetFile {
     let (id, media_type) = (id::random("FI"), media_type.into());
     AssetFile { id, role, name, media_type, ..AssetFile::default() }
 }
 
-fn removal(stored: &StoredFile) -> Change {
+pub(super) fn removal(stored: &StoredFile) -> Change {
     Change::RemoveFile { asset: stored.asset.clone(), file: stored.file.id.clone() }
 }
 
 /// Stores `content` as a file of the asset, in one command with the changes that follow it.
-async fn add(
+pub(super) async fn add(
     library: &Library,
     headers: &HeaderMap,
     record: &AssetRecord,

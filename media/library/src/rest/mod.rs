@@ -1,7 +1,8 @@
 //! The routes that read and edit the library.
 //!
-//! Codemap: `assets`; `files` also covers and subtitles; `review`; `categories`; `events`;
-//! `statistics`; `embed` the player's page; `conditional` entity tags and merge patches.
+//! Codemap: `assets`; `files` also covers and the played version; `tracks` subtitles and chapters;
+//! `review`; `categories`; `events`; `statistics`; `embed` the player's page; `conditional` entity
+//! tags and merge patches.
 
 mod assets;
 mod categories;
@@ -11,6 +12,7 @@ mod events;
 mod files;
 mod review;
 mod statistics;
+mod tracks;
 
 use media_api::Endpoints;
 
@@ -24,6 +26,7 @@ impl Library {
             .into_iter()
             .fold(assets::endpoints().merge(statistics::endpoints()), Endpoints::merge)
             .merge(review::endpoints())
+            .merge(tracks::endpoints())
             .with_state(self.clone())
     }
 }

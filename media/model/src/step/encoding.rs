@@ -38,6 +38,9 @@ pub struct Transcode {
     /// Of HLS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,
+    /// Makes the result what the asset plays, with all audio tracks and a cover of its own.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub play: bool,
 }
 
 impl Transcode {

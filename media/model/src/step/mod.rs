@@ -155,6 +155,18 @@ impl Step {
         }
     }
 
+    /// The parameter that nodes below feature level 5 would pass over, if it has one.
+    #[must_use]
+    pub const fn level_5_field(&self) -> Option<&'static str> {
+        match self {
+            Self::Transcode(transcode) if transcode.play => Some("play"),
+            Self::Subtitles(transcribe) if !transcribe.glossary.is_empty() => Some("glossary"),
+            // Those nodes leave no music out, but would refuse a template that says so.
+            Self::Subtitles(transcribe) if transcribe.keep_music => Some("keepMusic"),
+            _ => None,
+        }
+    }
+
     /// Its kind.
     #[must_use]
     pub const fn kind(&self) -> StepKind {

@@ -123,7 +123,7 @@ fn header(trak: &[u8], entry: Entry) -> Option<(u32, Track)> {
     let matrix = fields.array()?;
     let (timescale, mut fields) = clock(find(trak, &[b"mdia", b"mdhd"])?)?;
     let (language, samples) = (language(fields.u16()?), Vec::<Sample>::new());
-    Some((id, Track { language, timescale, entry, matrix, samples, end: 0 }))
+    Some((id, Track { language, timescale, entry, matrix, samples, end: 0, overhang: 0 }))
 }
 
 /// Three letters of five bits. QuickTime's own language numbers give no letters.

@@ -19,6 +19,10 @@ const FINE_TIMESCALE: u32 = 90_000;
 /// Frames are presented at most so many places from where they are decoded.
 const REORDER_MAX: usize = 32;
 
+/// A video that was cut amid reordered frames has a few that are shown later than it ends, by no
+/// more milliseconds.
+const OVERHANG_MS_MIN: u64 = 250;
+
 const INVALID: PackageError = PackageError::Damaged("timestamps");
 
 /// The tracks that have something to present, video first.
@@ -50,6 +54,7 @@ pub(super) fn arrange(movie: Movie, file_bytes: u64) -> Result<Vec<Track>, Packa
             return Err(PackageError::TooLarge("its duration"));
         }
         hide_preroll(track).ok_or(INVALID)?;
+        track.overhang = overhang(track);
         track.samples.shrink_to_fit();
     }
     tracks.sort_by_key(|track| !track.is_video());
@@ -57,6 +62,15 @@ pub(super) fn arrange(movie: Movie, file_bytes: u64) -> Result<Vec<Track>, Packa
         return Err(PackageError::Unsupported("files without video or audio that browsers play"));
     }
     Ok(tracks)
+}
+
+/// The frame that is shown last lasts as long as the one that is decoded last.
+fn overhang(track: &Track) -> u64 {
+    let last_shown = track.samples.iter().map(super::Sample::shown).max();
+    let last_shown = last_shown.filter(|shown| *shown >= track.end);
+    let last_decoded = track.samples.last().map(|last| last.time);
+    let ticks = last_shown.zip(last_decoded).map_or(0, |(shown, decoded)| shown - decoded);
+    u64::try_from(ticks).ok().filter(|ticks| track.ms(*ticks) > OVERHANG_MS_MIN).unwrap_or(0)
 }
 
 fn truncate(track: &mut Track, count: usize) {

@@ -16,6 +16,9 @@ pub struct Track {
     pub(crate) samples: Vec<Sample>,
     /// When the last sample ends, in ticks.
     pub(crate) end: i64,
+    /// The ticks by which its presentation goes on after that: reordered frames that are far apart
+    /// are decoded long before they are shown.
+    pub(crate) overhang: u64,
 }
 
 /// What a track holds.
@@ -76,15 +79,22 @@ impl Track {
         &self.entry.codec
     }
 
-    /// When it ends, in milliseconds.
+    /// When its presentation ends, in milliseconds.
     #[must_use]
     pub fn end_ms(&self) -> u64 {
-        self.ms(self.end.unsigned_abs())
+        self.ms(self.end.unsigned_abs() + self.overhang)
+    }
+
+    /// How long each sample lasts in the order of decoding, in milliseconds.
+    pub fn sample_durations_ms(&self) -> impl Iterator<Item = u64> {
+        let ends = self.samples.iter().skip(1).map(|next| next.time).chain([self.end]);
+        self.samples.iter().zip(ends).map(|(sample, end)| self.ms(end.abs_diff(sample.time)))
     }
 
     /// Samples in 1000 seconds, on average.
     pub(crate) fn millihertz(&self) -> u64 {
         let ticks = self.samples.first().map_or(0, |first| self.end.abs_diff(first.time));
+        let ticks = ticks + self.overhang;
         let scaled = self.samples.len() as u128 * u128::from(self.timescale) * 1_000;
         let ticks = u128::from(ticks.max(1));
         u64::try_from((scaled + ticks / 2) / ticks).unwrap_or(u64::MAX)

@@ -42,10 +42,16 @@ pub fn mpd(renditions: &[Rendition<'_>], subtitles: &[Subtitles]) -> String {
         let role = position.map(|position| if position == 0 { "main" } else { "alternate" });
         adaptation_set(&mut lines, id, &members, role);
     }
-    for (id, Subtitles { language, url }) in (sets.len()..).zip(subtitles) {
-        let (language, url) = (escape(language), escape(url));
+    for (id, track) in (sets.len()..).zip(subtitles) {
+        let language = escape(&track.language);
+        let url = escape(&track.url);
+        lines.push(format!(
+            r#"<AdaptationSet id="{id}" contentType="text" mimeType="text/vtt" lang="{language}">"#
+        ));
+        if track.is_automatic || !track.label.is_empty() {
+            lines.push(format!("<Label>{}</Label>", escape(&track.name(subtitles))));
+        }
         lines.extend([
-            format!(r#"<AdaptationSet id="{id}" contentType="text" mimeType="text/vtt" lang="{language}">"#),
             format!(r#"<Role schemeIdUri="{ROLE}" value="subtitle"/>"#),
             format!(r#"<Representation id="text-{id}" bandwidth="256"><BaseURL>{url}</BaseURL></Representation>"#),
             "</AdaptationSet>".into(),

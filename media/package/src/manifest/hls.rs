@@ -37,12 +37,7 @@ pub fn multivariant_playlist(renditions: &[Rendition<'_>], subtitles: &[Subtitle
     for (position, rendition) in audio.iter().enumerate() {
         lines.push(audio_tag(rendition, audio.split_at(position).0));
     }
-    for Subtitles { language, url } in subtitles {
-        let (language, url) = (quoted(language), quoted(url));
-        lines.push(format!(
-            "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",NAME={language},LANGUAGE={language},DEFAULT=NO,AUTOSELECT=YES,URI={url}"
-        ));
-    }
+    lines.extend(subtitles.iter().map(|track| subtitle_tag(track, subtitles)));
     let has_hdr = variants.iter().any(|it| VideoRange::of(&it.stream.track) != VideoRange::Sdr);
     for variant in variants {
         let with_audio = |rate: fn(&Stream) -> u64| {
@@ -68,6 +63,18 @@ pub fn multivariant_playlist(renditions: &[Rendition<'_>], subtitles: &[Subtitle
         lines.extend([tag, variant.playlist_url.clone()]);
     }
     document(&lines)
+}
+
+/// The tag of one of `all` subtitles.
+fn subtitle_tag(track: &Subtitles, all: &[Subtitles]) -> String {
+    let mark =
+        if track.is_automatic { ",CHARACTERISTICS=\"public.machine-generated\"" } else { "" };
+    format!(
+        "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",NAME={},LANGUAGE={},DEFAULT=NO,AUTOSELECT=YES{mark},URI={}",
+        quoted(&track.name(all)),
+        quoted(&track.language),
+        quoted(&track.url)
+    )
 }
 
 /// The codec without the profile of AAC.

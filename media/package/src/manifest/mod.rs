@@ -54,8 +54,28 @@ pub enum SegmentUrls {
 pub struct Subtitles {
     /// A BCP 47 tag, or `und`. Unique in the presentation.
     pub language: String,
+    /// Its name for viewers; empty: it has none.
+    pub label: String,
+    /// Whether a machine wrote it.
+    pub is_automatic: bool,
     /// For HLS of its playlist, for DASH of the file.
     pub url: String,
+}
+
+impl Subtitles {
+    /// What players show in their menus, unique among `all`. Stoa's player translates the mark.
+    fn name(&self, all: &[Self]) -> String {
+        let Self { language, label, .. } = self;
+        let is_ambiguous = all.iter().any(|other| {
+            other.language != *language && [&other.label, &other.language].contains(&label)
+        });
+        let name = match label.as_str() {
+            "" => language.clone(),
+            _ if is_ambiguous => format!("{label} ({language})"),
+            _ => label.clone(),
+        };
+        if self.is_automatic { name + " (automatic)" } else { name }
+    }
 }
 
 impl Rendition<'_> {

@@ -38,7 +38,7 @@ pub(super) async fn whole(
 ) -> Result<Response, Error> {
     let stored = viewer.file()?;
     if !selection::is_given_to(&viewer.pass, &viewer.record, stored) {
-        if stored.file.role == FileRole::Evidence {
+        if stored.file.role == FileRole::Evidence || viewer.record.is_superseded(stored) {
             return Err(ErrorCode::FileNotFound.into());
         }
         let cause = "the asset is encrypted: its video and audio are only streamed";

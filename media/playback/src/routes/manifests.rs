@@ -6,6 +6,7 @@ use axum::{extract::State, response::Response};
 use futures_util::future::try_join_all;
 use media_api::Error;
 use media_library::StoredFile;
+use media_model::track::TrackOrigin;
 use media_package::{
     Stream,
     manifest::{self, Rendition, SegmentUrls, Subtitles},
@@ -107,7 +108,12 @@ pub(super) async fn dash(
     }
     let (presentation, suffix) =
         (Presentation::load(&playback, &viewer).await?, viewer.pass.suffix());
-    let subtitles = subtitles(&viewer, |stored| urls::file_path(stored) + &suffix);
+    // FFmpeg 5.1 loses a `BaseURL` that has an `&`, unless it begins with a slash.
+    let base = playback.base_url();
+    let base = base.trim_start_matches("https:").trim_start_matches("http:");
+    let folder = format!("{base}/library/{}", viewer.record.asset.id);
+    let subtitles =
+        subtitles(&viewer, |stored| format!("{folder}/{}{suffix}", urls::file_path(stored)));
     // Players resolve this URL against their page and not against the MPD, so it needs a host.
     let licence = format!("{}/library/{}/licence{suffix}", viewer.origin, viewer.record.asset.id);
     let mpd = manifest::mpd(&presentation.renditions(&suffix, &licence)?, &subtitles);
@@ -118,6 +124,11 @@ pub(super) async fn dash(
 fn subtitles(viewer: &Viewer, url: impl Fn(&StoredFile) -> String) -> Vec<Subtitles> {
     let files = selection::subtitles(&viewer.record).into_iter();
     files
-        .map(|(language, stored)| Subtitles { language: language.into(), url: url(stored) })
+        .map(|(language, stored)| Subtitles {
+            language: language.into(),
+            label: stored.file.label.clone(),
+            is_automatic: stored.file.track_origin() == TrackOrigin::Machine,
+            url: url(stored),
+        })
         .collect()
 }

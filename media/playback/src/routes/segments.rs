@@ -38,7 +38,7 @@ pub(super) async fn part(
         return Ok(subtitle_playlist(&viewer, stored));
     }
     let name: StreamName = viewer.parameter("name").parse()?;
-    if !selection::has_segments(stored) {
+    if !selection::has_segments(&viewer.record, stored) {
         return Err(Error::NotFound);
     }
     let streams = playback.streams(stored, name.segment_s).await?;

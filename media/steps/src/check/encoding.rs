@@ -59,6 +59,9 @@ pub(super) fn transcode(it: &Transcode, is_export: bool) -> Checked {
             "no codec may be copy",
         )?;
     }
+    if it.play {
+        played(it, is_export)?;
+    }
     let is_hls = it.container == Container::Hls;
     require(is_hls || it.segment_duration.is_none(), "segmentDuration", "it is for hls")?;
     segment_duration(it.segment_duration)?;
@@ -70,6 +73,19 @@ pub(super) fn transcode(it: &Transcode, is_export: bool) -> Checked {
         "it is needed; other keys are for adaptive",
     )?;
     own_key(encryption).map_err(|error| error.within("encryption"))
+}
+
+/// Checks that the result can stand for its input.
+fn played(it: &Transcode, is_export: bool) -> Checked {
+    require(!is_export, "play", "the output must be the library")?;
+    let is_whole =
+        it.start.is_none() && it.end.is_none() && it.head.is_empty() && it.tail.is_empty();
+    require(is_whole, "play", "it excludes start, end, head and tail; an edit makes a new asset")?;
+
+    let video = matches!(it.video.codec, None | Some(VideoCodec::Copy | VideoCodec::H264));
+    let audio = matches!(it.audio.codec, None | Some(AudioCodec::Copy | AudioCodec::Aac));
+    let is_usual = it.container == Container::Mp4 && video && audio;
+    require(is_usual, "play", "it needs MP4 with H.264 and AAC, which all browsers play")
 }
 
 pub(super) fn adaptive(it: &Adaptive, is_export: bool) -> Checked {

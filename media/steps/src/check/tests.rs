@@ -52,6 +52,15 @@ fn a_transcode_that_cannot_work_is_refused_by_its_field() {
 }
 
 #[test]
+fn only_a_whole_mp4_in_the_library_can_be_played() {
+    let field = |parameters, is_export| refused(StepKind::Transcode, &parameters, is_export);
+    assert_eq!(field(json!({"play": true}), false), "nothing");
+    assert_eq!(field(json!({"play": true}), true), "play");
+    assert_eq!(field(json!({"play": true, "end": 5}), false), "play");
+    assert_eq!(field(json!({"play": true, "container": "webm"}), false), "play");
+}
+
+#[test]
 fn searches_and_enhancements_that_cannot_work_are_refused_by_their_fields() {
     let erase = |items: Value| json!({"picture": {"erase": items}});
     let enhance = |fields: Value| json!({"picture": {"enhance": fields}});

@@ -8,7 +8,7 @@ use super::{
     Layout, Packaging, Source, Timeline, changes,
     extents::{Extents, SLACK_S},
     packaging::PackagedTracks,
-    packets::{self, PacketScan},
+    packets::{self, PacketScan, TrackScan},
     probe::{Headers, WINDOW_BYTES_MAX, ask},
     report::{FRAME_RATE_MAX, Symptoms},
     source::is_far_shorter,
@@ -32,6 +32,7 @@ pub(super) async fn mp4(
 
     if is_confirmed {
         stated.apply(&mut source.info, &mut source.traits);
+        source.traits.frame_durations = packaged.frame_durations;
     } else {
         let (scan, is_cut) = scan(workspace, &source).await?;
         let extents = scan.extents(stated.origin);
@@ -145,6 +146,9 @@ fn take_scan(source: &mut Source, scan: &PacketScan, extents: &Extents, is_cut: 
     {
         video.frame_rate = track.rate().min(FRAME_RATE_MAX);
     }
+
+    let video = info.video.first().and_then(|video| tracks.get(&video.index));
+    traits.frame_durations = video.map(TrackScan::frame_durations).unwrap_or_default();
 
     let mut audio = info.audio.iter().filter_map(|audio| tracks.get(&audio.index));
     traits.has_audio_gaps = audio.any(|track| track.longest_gap > SLACK_S);

@@ -12,6 +12,7 @@ mod picture;
 mod probe;
 mod report;
 mod source;
+mod titles;
 mod traits;
 
 pub(crate) use self::{
@@ -22,6 +23,7 @@ pub(crate) use self::{
     probe::examine,
     report::name_missing_feature,
     source::{BOUNDS, DURATION_S_MAX, FILL_GAPS, is_far_shorter},
+    titles::Titles,
     traits::{Timeline, Traits},
 };
 pub use self::{probe::probe, source::Source};

@@ -5,7 +5,10 @@ use std::{fs::File, io, ops::Range, os::unix::fs::FileExt as _, path::PathBuf};
 use media_model::{Fault, FaultKind, info::MediaInfo};
 use media_package::{Indexer, PackageError, RangeReader as _, Stream, Track};
 
-use super::extents::{Extents, SLACK_S};
+use super::{
+    extents::{Extents, SLACK_S},
+    traits::FrameDurations,
+};
 
 /// Whether HLS and DASH can be made of a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -18,9 +21,13 @@ pub(crate) enum Packaging {
     Refused(PackageError),
 }
 
-/// The seconds in which the packager presents the video and the first audio of a file.
+/// The video and the first audio of a file, as the packager presents them.
 #[derive(Debug)]
-pub(super) struct PackagedTracks(Result<[Option<Range<f64>>; 2], PackageError>);
+pub(super) struct PackagedTracks {
+    /// In seconds.
+    extents: Result<[Option<Range<f64>>; 2], PackageError>,
+    pub(super) frame_durations: FrameDurations,
+}
 
 impl PackagedTracks {
     /// Reads the index, but no samples.
@@ -28,15 +35,18 @@ impl PackagedTracks {
         let indexing = tokio::task::spawn_blocking(move || index(&File::open(path)?));
         let tracks = indexing.await.map_err(|error| Fault::new(FaultKind::WorkerDied, error))??;
 
-        Ok(Self(tracks.map(|tracks| {
+        let video = tracks.iter().flatten().find(|track| track.is_video());
+        let frame_durations = video.map(frame_durations).unwrap_or_default();
+        let extents = tracks.map(|tracks| {
             let (video, audio): (Vec<_>, Vec<_>) = tracks.into_iter().partition(Track::is_video);
             [video, audio].map(|tracks| tracks.into_iter().next().map(extent))
-        })))
+        });
+        Ok(Self { extents, frame_durations })
     }
 
     /// Compares them with the tracks that FFmpeg finds.
     pub(super) fn judge(&self, info: &MediaInfo, extents: &Extents) -> Packaging {
-        let packaged = match &self.0 {
+        let packaged = match &self.extents {
             Ok(packaged) => packaged,
             Err(error) => return Packaging::Refused(*error),
         };
@@ -69,6 +79,14 @@ fn index(file: &File) -> io::Result<Result<Vec<Track>, PackageError>> {
         }
     }
     Ok(indexer.finish())
+}
+
+fn frame_durations(video: &Track) -> FrameDurations {
+    let seconds = video.sample_durations_ms().map(|ms| ms as f64 / 1_000.0);
+    seconds.fold(FrameDurations::default(), |so_far, last| FrameDurations {
+        longest: so_far.longest.max(last),
+        last,
+    })
 }
 
 fn extent(track: Track) -> Range<f64> {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, ops::Range};
 
 use media_model::info::MediaInfo;
 
-use super::{Timeline, extents::Extents};
+use super::{Timeline, extents::Extents, traits::FrameDurations};
 
 /// The options that print the lines which [`PacketScan::read`] takes.
 pub(super) const OPTIONS: &str = "-loglevel warning -of compact=p=0 -show_entries \
@@ -33,6 +33,8 @@ pub(super) struct PacketScan {
     closes_jumps: bool,
     /// Whether the samples before the stated origin are not played, as with the pre-skip of Opus.
     skips_start: bool,
+    /// The seconds that the headers state; 0 where they are only guessed from timestamps.
+    stated_duration: f64,
     /// The seconds that are added to timestamps, to close the jumps so far.
     offset: f64,
     /// The decoding time of the last packet of a main track.
@@ -48,6 +50,8 @@ pub(super) struct TrackScan {
     pub(super) position: u64,
     /// The longest time between the end of a packet and the next one.
     pub(super) longest_gap: f64,
+    /// The longest time from one packet to the next.
+    longest_step: f64,
     pub(super) has_timestamps: bool,
     /// Whether a later packet brings a decoder configuration, as in FLV.
     pub(super) has_new_configuration: bool,
@@ -77,9 +81,11 @@ impl PacketScan {
     pub(super) fn new(info: &MediaInfo) -> Self {
         let video = info.video.first().map(|video| video.index);
         let audio = info.audio.first().map(|audio| audio.index);
+        let closes_jumps = JUMPING_CONTAINERS.contains(&info.container.as_str());
         Self {
             main: video.into_iter().chain(audio).collect(),
-            closes_jumps: JUMPING_CONTAINERS.contains(&info.container.as_str()),
+            closes_jumps,
+            stated_duration: if closes_jumps { 0.0 } else { info.duration.0 },
             skips_start: info.container == "ogg",
             ..Self::default()
         }
@@ -94,7 +100,7 @@ impl PacketScan {
         }
 
         let track = self.tracks.entry(packet.stream).or_default();
-        track.add(&packet, self.offset);
+        track.add(&packet, self.offset, self.stated_duration);
         if is_main {
             self.clock = track.last_decoded;
         }
@@ -164,7 +170,7 @@ impl PacketScan {
 }
 
 impl TrackScan {
-    fn add(&mut self, packet: &Packet, offset: f64) {
+    fn add(&mut self, packet: &Packet, offset: f64, stated_duration: f64) {
         let decoded = packet.decoded.map_or_else(|| self.next_decoded(), |time| time + offset);
         let shown = packet.shown.map_or(decoded, |time| time + offset);
         if self.packets == 0 {
@@ -173,11 +179,13 @@ impl TrackScan {
             self.first_shown = shown;
         } else {
             self.longest_gap = self.longest_gap.max(decoded - self.next_decoded());
+            self.longest_step = self.longest_step.max(decoded - self.last_decoded);
             self.has_new_configuration |= packet.has_configuration;
         }
 
-        // Frames are not reordered that far: the later time was a damaged one.
-        let was_stray = self.last_shown - shown > STEP_S_MAX;
+        // Only slides are reordered that far. Beyond the stated end, the later time was damaged.
+        let was_stray = self.last_shown - shown > STEP_S_MAX
+            && self.last_shown - self.first_shown > stated_duration;
         if self.packets == 0 || shown > self.last_shown || was_stray {
             self.last_shown = shown;
         }
@@ -196,6 +204,11 @@ impl TrackScan {
     fn extent(&self) -> Range<f64> {
         let key_frame = self.first_key_shown.filter(|_| self.is_video);
         key_frame.unwrap_or(self.first_shown)..self.last_shown + self.last_duration
+    }
+
+    pub(super) const fn frame_durations(&self) -> FrameDurations {
+        let last = self.last_duration;
+        FrameDurations { longest: self.longest_step.max(last), last }
     }
 
     /// Packets a second on average, to three decimals.
@@ -291,6 +304,19 @@ mod tests {
     fn one_damaged_timestamp_does_not_lengthen_a_track() {
         let scan = scanned("matroska", [(0, 0), (0, 90_000), (0, 2)]);
         assert_eq!(scan.extents(0.0).tracks[&0], 0.0..3.0);
+    }
+
+    #[test]
+    fn reordered_slides_last_until_the_one_that_is_shown_last() {
+        let mut scan = PacketScan { stated_duration: 61.0, ..scanned("mov", []) };
+        for (shown, decoded) in [(0, -2), (60, -1), (20, 0), (40, 20)] {
+            scan.read(&format!(
+                "codec_type=video|stream_index=0|pts_time={shown}|dts_time={decoded}|\
+                 duration_time=1|flags=K_"
+            ));
+        }
+        assert_eq!(scan.extents(0.0).tracks[&0], 0.0..61.0);
+        assert_eq!(scan.tracks()[&0].frame_durations().longest.to_string(), "20");
     }
 
     #[test]

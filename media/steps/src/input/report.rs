@@ -21,7 +21,7 @@ pub(super) const ENTRIES: &str = "format=format_name,start_time,duration,size:st
     codec_type,codec_name,profile,width,height,pix_fmt,sample_aspect_ratio,avg_frame_rate,\
     r_frame_rate,bit_rate,start_time,duration,nb_frames,color_transfer,color_primaries,color_space,\
     field_order,sample_rate,channels,channel_layout,extradata_size,codec_tag_string:\
-    stream_tags=language,alpha_mode:\
+    stream_tags=language,alpha_mode:chapter=id:\
     stream_disposition=attached_pic,default:stream_side_data=rotation";
 /// Words by which FFmpeg says that an intact input uses a feature that it lacks.
 const MISSING_FEATURE_WORDS: [&str; 3] =

@@ -12,6 +12,9 @@ use super::{
 /// The longest configuration of AAC that names its channels by a number.
 const AAC_CONFIG_BYTES_MAX: f64 = 7.0;
 
+/// No frame of a moving picture lasts more seconds.
+const USUAL_FRAME_S_MAX: f64 = 0.5;
+
 /// Peculiarities of a file, its first video and its first audio.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Traits {
@@ -23,6 +26,7 @@ pub(crate) struct Traits {
     pub(crate) video_delay: f64,
     /// The same of the audio track that begins last.
     pub(crate) audio_delay: f64,
+    pub(crate) frame_durations: FrameDurations,
     /// Whether audio packets are missing midway.
     pub(crate) has_audio_gaps: bool,
     /// Whether an AAC track changes its sample rate or its channels midway.
@@ -43,11 +47,21 @@ pub(crate) struct Traits {
     pub(crate) audio_streams: usize,
     /// The same of subtitles.
     pub(crate) subtitle_streams: usize,
+    /// The number of chapters.
+    pub(crate) chapters: usize,
     pub(crate) packaging: Packaging,
     /// Whether an audio track is AAC with a program configuration element, which browsers refuse.
     pub(crate) has_custom_channels: bool,
     pub(crate) picture: PictureTraits,
     pub(crate) timeline: Timeline,
+}
+
+/// How long frames of the video last, in seconds; 0: unknown. Rates in headers hide that a screen
+/// recording stands still.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) struct FrameDurations {
+    pub(crate) longest: f64,
+    pub(crate) last: f64,
 }
 
 /// How the timestamps of packets become the times at which they are presented.
@@ -63,6 +77,17 @@ pub(crate) enum Timeline {
 }
 
 impl Traits {
+    /// Whether some frames are far apart. An encoder that reorders those has them decoded seconds
+    /// before they are shown, and muxers and players go by the earlier times.
+    pub(crate) fn has_distant_frames(&self) -> bool {
+        self.picture.is_sparse || self.frame_durations.longest > USUAL_FRAME_S_MAX
+    }
+
+    /// Whether the video may be much shorter without the duration of its last frame.
+    pub(crate) fn may_end_on_a_still(&self) -> bool {
+        self.picture.is_sparse || self.frame_durations.last > 2.0 * USUAL_FRAME_S_MAX
+    }
+
     /// From the report that gave `info`.
     pub(super) fn read(report: &Value, info: &MediaInfo) -> Self {
         let stream = |index: Option<u32>| {
@@ -82,6 +107,7 @@ impl Traits {
         Self {
             audio_streams: count("audio"),
             subtitle_streams: count("subtitle"),
+            chapters: list(report, "/chapters").len(),
             has_custom_channels: surround.map(|it| stream(Some(it.index))).any(is_custom),
             picture: PictureTraits::read(video, list(report, "/frames").first()),
             ..Self::default()

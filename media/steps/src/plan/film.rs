@@ -467,7 +467,7 @@ pub(crate) fn constant(video: Chain, plan: &VideoPlan) -> Chain {
 /// sparse video a copy of it marks the end.
 fn variable(video: Chain, source: &Source) -> Chain {
     video
-        .then_if(source.traits.picture.is_sparse, "tpad=stop=1:stop_mode=clone")
+        .then_if(source.traits.may_end_on_a_still(), "tpad=stop=1:stop_mode=clone")
         .then("trim=start=0")
 }
 

@@ -83,6 +83,8 @@ pub(crate) struct VideoPlan {
     pub(crate) rate: Rate,
     /// Whether frames are dropped and repeated to keep the rate. Otherwise they keep their times.
     pub(crate) is_constant: bool,
+    /// Whether frames that keep their times may be far apart, and so must not be reordered.
+    pub(crate) has_distant_frames: bool,
     pub(crate) bitrate_kbps: Option<u32>,
     pub(crate) quality: Option<u8>,
     pub(crate) key_frame_interval: f64,
@@ -113,6 +115,7 @@ impl VideoPlan {
             is_constant: encoding.frame_rate.is_some()
                 || encoding.key_frame_interval.is_some()
                 || is_odd,
+            has_distant_frames: source.traits.has_distant_frames(),
             bitrate_kbps: encoding.bitrate_kbps,
             quality: encoding.quality,
             key_frame_interval: encoding.key_frame_interval.map_or(KEY_FRAME_INTERVAL_S, |it| it.0),
@@ -143,6 +146,9 @@ impl VideoPlan {
         if self.is_constant {
             command.output(format_args!("-r {}", self.rate));
         } else {
+            if self.has_distant_frames {
+                command.output("-bf 0");
+            }
             // Where frames are rare, counting them would put key frames far apart.
             let due = format!("gte(t,prev_forced_t+{:.4})", self.key_frame_interval - 0.001);
             command.output("-fps_mode vfr -force_key_frames");

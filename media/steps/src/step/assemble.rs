@@ -96,10 +96,11 @@ impl Assembly {
         Ok(Self { command, seconds, share: PIECES_SHARE..1.0, knows_seconds: false, limit: None })
     }
 
-    /// Encodes without reordered frames if the first frames of `original` may last long. Decoding
-    /// would begin that much before time 0, and FFmpeg plays such segments as much too late.
+    /// Encodes without reordered frames if the first frame of `original` is made to last long.
+    /// Decoding would begin that much before time 0, and FFmpeg plays such segments as much too
+    /// late.
     pub(super) fn keep_frames_in_order(&mut self, original: &Source) {
-        if original.traits.video_delay > SLACK_S || original.traits.picture.is_sparse {
+        if original.traits.video_delay > SLACK_S {
             self.command.output("-bf 0");
         }
     }

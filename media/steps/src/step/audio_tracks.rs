@@ -1,4 +1,4 @@
-//! Finds the audio tracks behind the first that can be kept.
+//! Finds the audio tracks behind the first that can be kept, and audio that a decoder loses.
 
 use media_model::{
     Fault, FaultKind, asset::FileRole, info::AudioStream, language::track_language_tag,
@@ -6,6 +6,7 @@ use media_model::{
 };
 
 use crate::{
+    input::is_far_shorter,
     plan::{
         audio::AudioPlan,
         audio_tracks::{FurtherAudio, further_audio_file},
@@ -15,6 +16,9 @@ use crate::{
     },
     work::{MadeFile, StepWork},
 };
+
+/// The samples a second by which decoded audio is measured.
+const MEASURING_RATE: u32 = 1_000;
 
 /// The further tracks of a step's input. One that is empty or has no decoder, such as the spatial
 /// audio beside an iPhone's stereo, must not cost the whole video, and is left out.
@@ -52,6 +56,42 @@ pub(super) async fn renditions(
         files.push(rendition(&further_audio_file(index), &plan, &track.stream, work).await?);
     }
     Ok(files)
+}
+
+/// A warning if the decoder gives much less of the first audio than its packets hold. FFmpeg then
+/// succeeds all the same, and the gaps are filled with silence.
+pub(super) async fn undecoded(work: &StepWork<'_>) -> Result<Option<String>, Fault> {
+    const FILE: &str = "decoded";
+    let source = work.source;
+    let traits = &source.traits;
+    // AAC is mostly copied, and PCM needs no decoder.
+    let is_decoded = |it: &&AudioStream| it.codec != "aac" && !it.codec.starts_with("pcm_");
+    let Some(stream) = source.audio().filter(is_decoded).filter(|_| !traits.has_audio_gaps) else {
+        return Ok(None);
+    };
+    let expected = source.info.duration.0 - traits.audio_delay - traits.audio_shortfall;
+    // So short a track cannot lack enough.
+    if !is_far_shorter(0.0, expected) {
+        return Ok(None);
+    }
+
+    let mut command = Command::default();
+    command.input(source, "");
+    command.output(format_args!(
+        "-map 0:{} -ac 1 -ar {MEASURING_RATE} -t {expected:.3} -f u8 {FILE}",
+        stream.index
+    ));
+    match work.workspace.run(&command.program(0.0, 1.0..1.0)).await {
+        // What it wrote until then counts.
+        Ok(_) | Err(Fault { kind: FaultKind::Truncated | FaultKind::Unsupported, .. }) => {}
+        Err(fault) => return Err(fault),
+    }
+
+    let seconds = work.bytes(FILE).await.unwrap_or(0) as f64 / f64::from(MEASURING_RATE);
+    Ok(is_far_shorter(seconds, expected).then(|| {
+        let codec = &stream.codec;
+        format!("only {seconds:.1} of {expected:.1} s of the audio ({codec}) could be decoded")
+    }))
 }
 
 async fn rendition(

@@ -11,20 +11,27 @@ use media_model::{
 
 use super::{
     assemble::Assembly,
+    audio_tracks,
+    edited_audio::EditedAudio,
     layers,
+    prepare::choose_cover,
     segments::{Segmenter, require_export},
     sound,
 };
 use crate::{
-    input::{Source, probe},
+    input::{Source, examine, probe},
     plan::{
+        audio_tracks::add_to_mp4,
         container::{Format, is_playable},
         film::{Target, Track},
         part::Part,
         picture::Picture,
     },
-    work::{MadeFile, StepOutcome, StepWork, of_field},
+    work::{Cut, MadeFile, StepOutcome, StepWork, of_field},
 };
+
+/// The name of a step's one file in its workspace.
+const RESULT: &str = "result";
 
 /// The further inputs of a step, each probed once.
 #[derive(Default)]
@@ -83,7 +90,9 @@ pub(super) async fn transcode(
     };
     assembly.share.start = layers::progress(&picture);
 
-    let files = if target.container == Container::Hls {
+    let files = if transcode.play {
+        write_played(assembly, &target, transcode, &mut warnings, work).await?
+    } else if target.container == Container::Hls {
         let encryption = transcode.encryption.as_ref();
         let codec = target.video_codec();
         let segmenter = Segmenter::new(transcode.segment_duration, encryption, codec, work).await?;
@@ -92,11 +101,35 @@ pub(super) async fn transcode(
         write_file(assembly, &target, "transcode", work).await?
     };
 
-    warnings.extend(picture.erasure.warnings);
-    Ok(StepOutcome { files, warnings, erased: picture.erasure.areas, ..StepOutcome::default() })
+    Ok(layers::outcome(picture, files, warnings))
 }
 
-pub(super) async fn edit(edit: &Edit, work: &StepWork<'_>) -> Result<Vec<MadeFile>, Fault> {
+/// A transcode that stands for its input: with all audio tracks, and followed by its cover.
+async fn write_played(
+    mut assembly: Assembly,
+    target: &Target,
+    transcode: &Transcode,
+    warnings: &mut Vec<String>,
+    work: &StepWork<'_>,
+) -> Result<Vec<MadeFile>, Fault> {
+    if target.audio != Track::Absent {
+        let all = Part::whole(work.source);
+        let encoding = &transcode.audio;
+        let mut further = audio_tracks::further(work).await?;
+        for track in &mut further {
+            let plan = track.plan(encoding);
+            track.correction =
+                sound::correction(encoding, all, &track.stream, &plan, warnings, work).await?;
+        }
+        add_to_mp4(&mut assembly.command, work.source, &further, false);
+    }
+
+    let mut files = write_file(assembly, target, "transcode", work).await?;
+    files.extend(choose_cover(&examine(work.workspace, RESULT).await?, work).await?);
+    Ok(files)
+}
+
+pub(super) async fn edit(edit: &Edit, work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
     let mut further = Further::default();
     for (index, clip) in edit.clips.iter().enumerate() {
         if let Some(input) = &clip.input {
@@ -113,12 +146,21 @@ pub(super) async fn edit(edit: &Edit, work: &StepWork<'_>) -> Result<Vec<MadeFil
     let copy =
         Target::copy(&parts, edit.container).filter(|_| edit.at_key_frames && finds_key_frames);
     let target = copy.map_or_else(|| Target::like_first(&parts, edit.container), Ok)?;
-    let assembly = Assembly::of(&target, &parts, work).await?;
-    if target.container != Container::Hls {
-        return write_file(assembly, &target, "edit", work).await;
-    }
-    let segmenter = Segmenter::new(None, None, target.video_codec(), work).await?;
-    write_hls(assembly, &target, &segmenter, "edit", work).await
+    let audio = EditedAudio::cut(&target, &parts, work).await?;
+    let mut assembly = Assembly::of(&target, &parts, work).await?;
+    audio.add_to(&mut assembly.command);
+
+    let files = if target.container == Container::Hls {
+        let segmenter = Segmenter::new(None, None, target.video_codec(), work).await?;
+        write_hls(assembly, &target, &segmenter, "edit", work).await?
+    } else {
+        write_file(assembly, &target, "edit", work).await?
+    };
+
+    let is_exact = !target.copies() || parts.iter().all(|part| part.start <= 0.0);
+    let cut = |part: &Part<'_>| Cut { start: part.start, seconds: target.seconds(part) };
+    let cuts = if is_exact { parts.iter().map(cut).collect() } else { Vec::new() };
+    Ok(StepOutcome { files, cuts, ..StepOutcome::default() })
 }
 
 async fn write_file(
@@ -129,7 +171,7 @@ async fn write_file(
 ) -> Result<Vec<MadeFile>, Fault> {
     let format @ Format { extension, media_type, .. } = Format::of(target.container);
     let exported = work.export.map(|names| names.main(word, extension, None)).transpose()?;
-    let result = assembly.write(format, "result", work).await?;
+    let result = assembly.write(format, RESULT, work).await?;
     let name = exported.unwrap_or_else(|| match result.video() {
         Some(video) => format!("{}p.{extension}", video.width.min(video.height)),
         None => format!("audio.{extension}"),

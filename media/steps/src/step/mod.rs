@@ -3,6 +3,7 @@
 mod adaptive;
 mod assemble;
 mod audio_tracks;
+mod edited_audio;
 mod fallback;
 mod film;
 mod images;
@@ -23,9 +24,8 @@ use media_model::{
 };
 
 pub use self::{
-    live::watermark_live,
+    live::{CAPTION_COLUMNS, CAPTION_FILES, watermark_live},
     slate::{SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO, slate},
-    text_tracks::EMBEDDED_SUBTITLES_PREFIX,
 };
 use crate::{
     plan::unfit,
@@ -62,7 +62,7 @@ pub async fn run(step: &Step, work: &StepWork<'_>) -> Result<StepOutcome, Fault>
         Step::Probe => StepOutcome::default(),
         Step::Prepare => return fallback::add(prepare::run(work).await?, work).await,
         Step::Transcode(transcode) => film::transcode(transcode, work).await?,
-        Step::Edit(edit) => plain(film::edit(edit, work).await?),
+        Step::Edit(edit) => film::edit(edit, work).await?,
         Step::Adaptive(adaptive) => adaptive::run(adaptive, work).await?,
         Step::Snapshots(snapshots) => plain(images::snapshots(snapshots, work).await?),
         Step::Sprites(sprites) => plain(images::sprites(sprites, work).await?),

@@ -5,7 +5,7 @@ use media_package::PackageError;
 
 use super::{assemble::Assembly, audio_tracks, text_tracks};
 use crate::{
-    input::{Layout, Packaging, SLACK_S, Source, probe},
+    input::{Layout, Packaging, SLACK_S, Source, Titles, probe},
     plan::{
         audio_tracks::{FurtherAudio, add_to_mp4},
         container::{Format, is_playable},
@@ -49,10 +49,14 @@ pub(super) async fn run(work: &StepWork<'_>) -> Result<StepOutcome, Fault> {
         files.insert(0, MadeFile { playable: true, info: Some(main.info), ..file });
     }
 
-    let subtitles = text_tracks::extract(work).await?;
+    let titles = Titles::of(work.workspace, source).await?;
+    let subtitles = text_tracks::extract(&titles, work).await?;
+    let (chapters, of_chapters) = text_tracks::chapters(&titles, work).await?;
     let audio_count = usize::from(source.audio().is_some()) + further_audio.len();
-    let warnings = left_out(source, audio_count, subtitles.len());
-    files.extend(subtitles);
+    let mut warnings = left_out(source, audio_count, subtitles.len());
+    warnings.extend(of_chapters);
+    warnings.extend(audio_tracks::undecoded(work).await?);
+    files.extend(subtitles.into_iter().chain(chapters));
     Ok(StepOutcome { files, source_is_playable, warnings, ..StepOutcome::default() })
 }
 
@@ -125,7 +129,10 @@ async fn write_main(
     assembly.write(Format::of(Container::Mp4), "main", work).await
 }
 
-async fn choose_cover(source: &Source, work: &StepWork<'_>) -> Result<Option<MadeFile>, Fault> {
+pub(super) async fn choose_cover(
+    source: &Source,
+    work: &StepWork<'_>,
+) -> Result<Option<MadeFile>, Fault> {
     let Some(stream) = source.video().or(source.info.cover_art.as_deref()) else { return Ok(None) };
     let mut chosen = None;
     for at_key_frames in [true, false] {

@@ -1,19 +1,22 @@
-//! The text tracks of an input, as WebVTT files.
+//! The text tracks and the chapters of an input, as WebVTT files.
 
 use std::cmp::Reverse;
 
 use media_model::{
-    Fault, FaultKind, asset::FileRole, info::SubtitleStream, language::track_language_tag,
+    Fault, FaultKind,
+    asset::FileRole,
+    info::SubtitleStream,
+    language::track_language_tag,
+    track::{self, EMBEDDED_PREFIX},
 };
-use media_subtitles::{EncodingHints, to_webvtt};
+use media_subtitles::{CHAPTERS_MAX, EncodingHints, to_webvtt, write_chapters};
 
 use crate::{
+    input::Titles,
     plan::command::Command,
     work::{MadeFile, StepWork},
 };
 
-/// Begins the name of subtitles that were a track of their asset's original.
-pub const EMBEDDED_SUBTITLES_PREFIX: &str = "embedded-";
 /// A script with an effect for each syllable of a feature film has less.
 const TRACK_BYTES_MAX: u64 = 64 << 20;
 /// Coordinates with so many decimals give a place to a hundred metres.
@@ -22,7 +25,7 @@ const COORDINATE_DECIMALS_MIN: usize = 3;
 const POSITION_WORDS: [&str; 6] = ["gps", "lat:", "latitude", "home(", "rmc,", "gga,"];
 
 /// A file for each track that has text. A second track of one language gets a tag such as `en-x-2`.
-pub(super) async fn extract(work: &StepWork<'_>) -> Result<Vec<MadeFile>, Fault> {
+pub(super) async fn extract(titles: &Titles, work: &StepWork<'_>) -> Result<Vec<MadeFile>, Fault> {
     let streams: Vec<_> =
         work.source.info.subtitles.iter().filter(|it| muxer(it).is_some()).collect();
     // One pass reads the input once. If that fails, a damaged track must not cost the others.
@@ -30,26 +33,46 @@ pub(super) async fn extract(work: &StepWork<'_>) -> Result<Vec<MadeFile>, Fault>
     let mut tracks = Vec::new();
     for stream in streams {
         if has_all || write(&[stream], work).await? {
-            tracks.extend(read(stream, work).await?);
+            let title = titles.streams.get(&stream.index).map_or("", String::as_str);
+            tracks.extend(read(stream, work).await?.map(|(tag, webvtt)| (tag, webvtt, title)));
         }
     }
 
     // The full subtitles get the plain tag, and not those that only translate signs.
-    tracks.sort_by_key(|(_, webvtt)| Reverse(webvtt.len()));
+    tracks.sort_by_key(|(_, webvtt, _)| Reverse(webvtt.len()));
     let mut files = Vec::new();
-    for (position, (tag, webvtt)) in tracks.iter().enumerate() {
-        let language = match tracks.iter().take(position).filter(|(other, _)| other == tag).count()
+    for (position, (tag, webvtt, title)) in tracks.iter().enumerate() {
+        let language = match tracks.iter().take(position).filter(|(other, ..)| other == tag).count()
         {
             0 => tag.clone(),
             alike => format!("{tag}-x-{}", alike + 1),
         };
         let file = format!("text{position}.vtt");
         work.write(&file, webvtt).await?;
-        let name = format!("{EMBEDDED_SUBTITLES_PREFIX}{language}.vtt");
-        files
-            .push(MadeFile { language, ..work.made(&file, name, FileRole::Subtitles, "text/vtt") });
+        let name = format!("{EMBEDDED_PREFIX}{language}.vtt");
+        let made = work.made(&file, name, FileRole::Subtitles, "text/vtt");
+        files.push(MadeFile { language, label: track::label(title), ..made });
     }
     Ok(files)
+}
+
+/// The file of the author's chapters, if there are any, and a warning if it lacks some.
+pub(super) async fn chapters(
+    titles: &Titles,
+    work: &StepWork<'_>,
+) -> Result<(Option<MadeFile>, Option<String>), Fault> {
+    const FILE: &str = "chapters.vtt";
+    let kept = titles.chapters.get(..CHAPTERS_MAX).unwrap_or(&titles.chapters);
+    let all = work.source.traits.chapters;
+    let warning = (kept.len() < all).then(|| {
+        let causes = "the others begin after the end, are unreadable, or are too many";
+        format!("{} of {all} chapters are offered; {causes}", kept.len())
+    });
+
+    let Ok(webvtt) = write_chapters(kept) else { return Ok((None, warning)) };
+    work.write(FILE, webvtt).await?;
+    let name = format!("{EMBEDDED_PREFIX}{FILE}");
+    Ok((Some(work.made(FILE, name, FileRole::Chapters, "text/vtt")), warning))
 }
 
 /// The options that write a track as a file. `None`: it holds images or teletext pages.

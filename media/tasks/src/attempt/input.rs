@@ -19,6 +19,8 @@ pub(super) struct Input {
     pub(super) name: InputName,
     /// The asset that it belongs to; `None`: it is from outside.
     pub(super) asset: Option<String>,
+    /// The id of the file of that asset, if it is a transcode.
+    pub(super) transcode: Option<String>,
 }
 
 /// What a later step reads of an earlier one's results.
@@ -40,16 +42,16 @@ pub(super) fn result_of(task: &Stored, step: usize) -> Result<MediaInput, Fault>
 impl Attempt {
     pub(super) async fn input(&self, task: &Stored, input: &MediaInput) -> Result<Input, Fault> {
         let parts = &self.tasks.parts;
-        let (origin, name, asset) = match input {
+        let (origin, name, stored) = match input {
             MediaInput::Asset(id) => {
                 let record = parts.library.find(&task.scope, id).await?;
-                let blob = whole_file(&record)?.blob.clone();
-                (Origin::Blob(blob), name_of(&record), Some(id.clone()))
+                let stored = whole_file(&record)?.clone();
+                (Origin::Blob(stored.blob.clone()), name_of(&record), Some(stored))
             }
             MediaInput::File(id) => {
-                let StoredFile { asset, file, blob } =
-                    parts.library.find_file(&task.scope, id).await?;
-                (Origin::Blob(blob), InputName::of_name(&file.name), Some(asset))
+                let stored = parts.library.find_file(&task.scope, id).await?;
+                let name = InputName::of_name(&stored.file.name);
+                (Origin::Blob(stored.blob.clone()), name, Some(stored))
             }
             MediaInput::Url(url) => (Origin::Url(url.clone()), InputName::of_url(url), None),
             MediaInput::Object(object) => {
@@ -58,7 +60,11 @@ impl Attempt {
                 (Origin::Object(object.clone()), InputName::of_path(&object.path), None)
             }
         };
-        Ok(Input { file: self.download(&origin).await?, name, asset })
+
+        let asset = stored.as_ref().map(|stored| stored.asset.clone());
+        let transcode =
+            stored.filter(|it| it.file.role == FileRole::Transcode).map(|it| it.file.id);
+        Ok(Input { file: self.download(&origin).await?, name, asset, transcode })
     }
 
     /// A further file of an asset, under the asset's name.
@@ -68,7 +74,8 @@ impl Attempt {
         stored: &StoredFile,
     ) -> Result<Input, Fault> {
         let file = self.download(&Origin::Blob(stored.blob.clone())).await?;
-        Ok(Input { file, name: name_of(record), asset: Some(record.asset.id.clone()) })
+        let asset = Some(record.asset.id.clone());
+        Ok(Input { file, name: name_of(record), asset, transcode: None })
     }
 
     pub(super) async fn download(&self, origin: &Origin) -> Result<Download, Fault> {

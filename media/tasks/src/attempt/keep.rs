@@ -1,8 +1,10 @@
 //! A step's results into the library: their bytes first, then one commit with the step's end.
 
+use std::path::PathBuf;
+
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use media_api::id;
-use media_library::{AssetRecord, Change, blobs::Blob};
+use media_library::{AssetRecord, Change, blobs::Blob, check_version};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
@@ -12,10 +14,10 @@ use media_model::{
     summary::Summary,
     task::StepFile,
 };
-use media_steps::{EMBEDDED_SUBTITLES_PREFIX, MadeFile, StepOutcome};
+use media_steps::{MadeFile, StepOutcome};
 use proto::error::ErrorCode;
 
-use super::{Attempt, input::Input, review::Ancestry};
+use super::{Attempt, heritage::Heir, input::Input, review::Ancestry, tracks};
 use crate::{
     arrivals::originals,
     rules::{
@@ -37,7 +39,9 @@ pub(super) struct Results {
     pub(super) made: Made,
     pub(super) effects: Effects,
     /// The asset whose earlier files these replace or yield to, if they are of a kind that does.
-    replacing: Option<(String, Vec<AssetFile>)>,
+    replacing: Option<String>,
+    /// The assets that it makes of stretches of its inputs.
+    pub(super) heirs: Vec<Heir>,
     ancestry: Ancestry,
 }
 
@@ -66,7 +70,7 @@ impl Results {
         attempt: &Attempt,
         info: Option<&MediaInfo>,
     ) -> Result<(), Fault> {
-        let Self { made, mut effects, replacing, ancestry } = self;
+        let Self { made, mut effects, replacing, ancestry, .. } = self;
         // Only now, because a source may have been blocked during hours of encoding.
         let inheritance = ancestry.inheritance(attempt, &effects.library).await?;
         effects.library.extend(inheritance);
@@ -74,16 +78,13 @@ impl Results {
         loop {
             let mut made = made.clone();
             let mut effects = effects.clone();
-            if let Some((asset, files)) = &replacing
+            if let Some(asset) = &replacing
                 && let Ok(record) = attempt.tasks.parts.library.record(asset).await
             {
-                for AssetFile { id, .. } in files.iter().filter(|new| hides_upload(&record, new)) {
-                    made.files.retain(|listed| listed.file.as_ref() != Some(id));
-                    effects.library.retain(
-                        |change| !matches!(change, Change::AddFile { file, .. } if file.id == *id),
-                    );
-                }
-                effects.library = [removals(&record, files), effects.library].concat();
+                let new: Vec<_> = added_files(&mut effects, asset).map(|file| &*file).collect();
+                made.warnings.extend(tracks::warnings(&record.descriptions(), &new));
+                let removals = removals(&record, &new);
+                effects.library.splice(..0, removals);
             }
             match attempt.end(&Ending::Done(Box::new(made)), info, &effects).await {
                 Err(error) if error.code == ErrorCode::VersionChanged => {}
@@ -102,7 +103,6 @@ impl Results {
         let stores: Vec<_> =
             files.iter().map(|it| attempt.tasks.parts.blobs.store(&it.path)).collect();
         let blobs: Vec<Blob> = stream::iter(stores).buffered(STORES_MAX).try_collect().await?;
-        let mut replacing = Vec::new();
         for (index, (made, blob)) in files.iter().zip(blobs).enumerate() {
             let mut file = asset_file(attempt, made);
             file.info = file.info.filter(|_| index < DESCRIBED_MAX);
@@ -116,10 +116,54 @@ impl Results {
                 language: file.language.clone(),
                 ..StepFile::default()
             });
-            replacing.extend((replaces(&file, &file) || is_embedded(&file)).then(|| file.clone()));
+            if tracks::has_rivals(&file) {
+                self.replacing = Some(asset.to_owned());
+            }
             self.effects.library.push(Change::AddFile { asset: asset.to_owned(), file, blob });
         }
-        self.replacing = (!replacing.is_empty()).then(|| (asset.to_owned(), replacing));
+        Ok(())
+    }
+
+    /// Stores tracks that the step does not list. Each has its asset, the description of the track
+    /// that it was cut from, and its path.
+    pub(super) async fn add_copies(
+        &mut self,
+        attempt: &Attempt,
+        files: Vec<(String, AssetFile, PathBuf)>,
+    ) -> Result<(), Fault> {
+        let stores: Vec<_> =
+            files.iter().map(|(.., path)| attempt.tasks.parts.blobs.store(path)).collect();
+        let blobs: Vec<Blob> = stream::iter(stores).buffered(STORES_MAX).try_collect().await?;
+        for ((asset, source, _), blob) in files.into_iter().zip(blobs) {
+            let task = Some(attempt.task.clone());
+            let file = AssetFile { id: id::random("FI"), task, made_from: None, ..source };
+            self.effects.library.push(Change::AddFile { asset, file, blob });
+        }
+        Ok(())
+    }
+
+    /// Notes in the new files of the input's asset which transcode they show, if any.
+    pub(super) fn note_source(&mut self, input: &Input) {
+        let Some((asset, transcode)) = input.asset.as_ref().zip(input.transcode.as_ref()) else {
+            return;
+        };
+        for file in added_files(&mut self.effects, asset) {
+            file.made_from.get_or_insert_with(|| transcode.clone());
+        }
+    }
+
+    /// Lets an asset that holds `whole` play the transcode among its new files.
+    fn play(&mut self, asset: &str, whole: &MediaInfo) -> Result<(), Fault> {
+        let mut files =
+            added_files(&mut self.effects, asset).skip_while(|it| it.role != FileRole::Transcode);
+        let Some(version) = files.next() else { return Ok(()) };
+        let missed = check_version(whole, version).map_err(|cause| {
+            Fault::new(FaultKind::InvalidParameter, format_args!("play: {cause}"))
+        })?;
+
+        self.made.warnings.extend(missed);
+        version.pinned = true;
+        files.for_each(|cover| cover.made_from = Some(version.id.clone()));
         Ok(())
     }
 
@@ -245,10 +289,10 @@ pub(super) async fn made(
     (input, info): (&Input, &MediaInfo),
     outcome: StepOutcome,
 ) -> Result<Results, Fault> {
-    let StepOutcome { mut files, report, warnings, erased, .. } = outcome;
-    let made = Made { report, warnings, erased, ..Made::default() };
+    let StepOutcome { mut files, report, warnings, erased, found, cuts, .. } = outcome;
+    let made = Made { report, warnings, erased, found, ..Made::default() };
     let mut results = Results { made, ..Results::default() };
-    if matches!(step.step, Step::Edit(_)) {
+    if let Step::Edit(edit) = &step.step {
         let asset = derived_asset(task, &format!("result {}", attempt.lease.step));
         let film = files
             .first_mut()
@@ -256,6 +300,14 @@ pub(super) async fn made(
         let extension = InputName::of_name(&film.name).extension;
         let name = InputName { stem: format!("{}_edit", input.name.stem), extension }.whole();
         (film.role, film.name) = (FileRole::Original, name.clone());
+        let clips = edit.clips.iter().enumerate();
+        results.heirs.push(Heir {
+            asset: asset.clone(),
+            stretches: clips
+                .map(|(at, clip)| (clip.input.clone(), cuts.get(at).copied()))
+                .collect(),
+            audio_tracks: film.info.as_ref().map_or(0, |info| info.audio.len()),
+        });
         results.create(task, &asset, NewAsset { name, ..NewAsset::default() });
         results.add(attempt, &asset, &files).await?;
         results.effects.library.push(Change::Uploaded { asset: asset.clone() });
@@ -264,6 +316,15 @@ pub(super) async fn made(
     }
     let asset = results.owner(attempt, task, step, (input, info)).await?;
     results.add(attempt, &asset, &files).await?;
+    for file in added_files(&mut results.effects, &asset) {
+        file.method = tracks::method(&step.step, file);
+    }
+    if matches!(&step.step, Step::Transcode(transcode) if transcode.play) {
+        // The input may be a file that shows only a part of the asset.
+        let record = attempt.tasks.parts.library.record(&asset).await.ok();
+        let whole = record.and_then(|record| record.asset.info);
+        results.play(&asset, whole.as_ref().unwrap_or(info))?;
+    }
     if let Some(encryption) = step.encryption().cloned() {
         results.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
     }
@@ -289,45 +350,30 @@ fn asset_file(attempt: &Attempt, made: &MadeFile) -> AssetFile {
         info: made.info.clone(),
         playable: made.playable,
         language: made.language.clone(),
+        label: made.label.clone(),
         at: made.at,
         task: Some(attempt.task.clone()),
         ..AssetFile::default()
     }
 }
 
+/// The files that `effects` add to an asset, in order.
+fn added_files<'a>(
+    effects: &'a mut Effects,
+    asset: &'a str,
+) -> impl Iterator<Item = &'a mut AssetFile> {
+    effects.library.iter_mut().filter_map(move |change| match change {
+        Change::AddFile { asset: owner, file, .. } if owner == asset => Some(file),
+        _ => None,
+    })
+}
+
 /// Removes the files that `new` ones replace, unless the asset has changed since it was read.
-fn removals(record: &AssetRecord, new: &[AssetFile]) -> Vec<Change> {
+fn removals(record: &AssetRecord, new: &[&AssetFile]) -> Vec<Change> {
     let (asset, version) = (&record.asset.id, record.asset.version);
     let old = record.files.iter().map(|stored| &stored.file);
-    let replaced = old.filter(|old| new.iter().any(|new| replaces(new, old)));
+    let replaced = old.filter(|old| new.iter().any(|new| tracks::replaces(new, old)));
     let removals =
         replaced.map(|old| Change::RemoveFile { asset: asset.clone(), file: old.id.clone() });
     [Change::RequireVersion { asset: asset.clone(), version }].into_iter().chain(removals).collect()
-}
-
-/// Whether a file is a text track in a language for which subtitles were uploaded, perhaps while
-/// the asset was being prepared. As the newer file it would be played in their place.
-fn hides_upload(record: &AssetRecord, new: &AssetFile) -> bool {
-    let mut subtitles = record.files_of(FileRole::Subtitles).map(|stored| &stored.file);
-    is_embedded(new) && subtitles.any(|old| old.task.is_none() && old.language == new.language)
-}
-
-fn is_embedded(file: &AssetFile) -> bool {
-    file.role == FileRole::Subtitles && file.name.starts_with(EMBEDDED_SUBTITLES_PREFIX)
-}
-
-/// An asset has one set of renditions, one of sprites, and one transcript and summary in each
-/// language.
-fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
-    new.role == old.role
-        && match new.role {
-            FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex => true,
-            FileRole::Subtitles => {
-                old.task.is_some() && !is_embedded(old) && old.language == new.language
-            }
-            FileRole::Chapters | FileRole::Report => {
-                !new.language.is_empty() && old.language == new.language
-            }
-            _ => false,
-        }
 }

@@ -2,13 +2,16 @@
 //!
 //! Codemap: `input` the files that it reads; `written` subtitles that it reads instead; `work` the
 //! worker; `scenes` parts and highlights; `review` verdicts; `export` results into a bucket or
-//! folder; `keep` results into the library.
+//! folder; `keep` results into the library; `tracks` what they displace; `heritage` what new
+//! assets get from their sources.
 
 mod export;
+mod heritage;
 mod input;
 mod keep;
 mod review;
 mod scenes;
+mod tracks;
 mod work;
 mod written;
 

@@ -7,15 +7,16 @@ use media_model::{
     asset::{FileRole, NewAsset},
     audience::{AUDIENCE_FILE, AudienceTimeline},
     location::{MediaInput, ObjectPath},
-    passage::{Passage, Placement, Scenes},
+    passage::{Excerpt, Passage, Placement, Scenes},
     step::Step,
 };
 use media_scenes::{MadePassage, MadeScenes, SceneWork};
 use media_speech::Words;
-use media_steps::{MadeFile, StepOutcome, StepWork};
+use media_steps::{Cut, MadeFile, StepOutcome, StepWork};
 
 use super::{
     Attempt, export,
+    heritage::Heir,
     input::Input,
     keep::{self, Results},
     written,
@@ -204,6 +205,11 @@ impl Keeper<'_> {
         let step = self.attempt.lease.step;
         let id = keep::derived_asset(self.task, &format!("passage {step} {key}"));
         self.results.create(self.task, &id, new_asset(passage, &video.name, self.texts_bytes_max));
+        self.results.heirs.push(Heir {
+            asset: id.clone(),
+            stretches: cuts(passage).into_iter().map(|cut| (None, Some(cut))).collect(),
+            audio_tracks: video.info.as_ref().map_or(0, |info| info.audio.len()),
+        });
 
         let extension = InputName::of_name(&video.name).extension;
         let name = InputName { stem: format!("passage_{key}"), extension }.whole();
@@ -212,6 +218,13 @@ impl Keeper<'_> {
         self.results.effects.library.push(Change::Uploaded { asset: id.clone() });
         Ok(id)
     }
+}
+
+/// What the video of a passage shows.
+fn cuts(passage: &Passage) -> Vec<Cut> {
+    let whole = [Excerpt { start: passage.start, end: passage.end }];
+    let excerpts = if passage.excerpts.is_empty() { &whole[..] } else { &passage.excerpts };
+    excerpts.iter().map(|it| Cut { start: it.start.0, seconds: it.end.0 - it.start.0 }).collect()
 }
 
 /// The asset of a passage. Its tags and then its description get what its name leaves of

@@ -25,6 +25,7 @@ use state_machine::library::{Event, Library};
 
 use super::{
     Attempt, export,
+    heritage::Heritage,
     input::{self, Input},
     keep::{self, Results},
     review::{self, Ancestry},
@@ -167,9 +168,12 @@ async fn process(
     if step.export().is_none() && !matches!(step.step, Step::Edit(_)) {
         ancestry.refuse_withheld()?;
     }
+    let heritage = Heritage::of(attempt, task, (spec, step), (named, &source.info)).await?;
 
     let work = StepWork { workspace, source: &source, pieces: &[], inputs: &inputs, export: None };
-    let results = process_film(attempt, task, step, (named, &input), work).await?;
+    let mut results = process_film(attempt, task, step, (named, &input), work).await?;
+    results.note_source(&input);
+    heritage.pass_on(attempt, step, workspace, &mut results).await?;
     Ok(results.with_ancestry(ancestry))
 }
 
@@ -223,8 +227,8 @@ async fn process_written(
             let inputs = &BTreeMap::new();
             let slides = StepWork { workspace, source, pieces: &[], inputs, export: work.export };
             let speech = &attempt.tasks.parts.speech;
-            let (summary, files) = speech.summary_with_slides(summarize, work, &slides).await?;
-            (StepOutcome { files, ..StepOutcome::default() }, Some(summary))
+            let (summary, outcome) = speech.summary_with_slides(summarize, work, &slides).await?;
+            (outcome, Some(summary))
         }
         other => run_on_words(attempt, other, work).await?,
     };
@@ -298,14 +302,14 @@ async fn run_on_words(
     work: TextWork<'_>,
 ) -> Result<(StepOutcome, Option<Summary>), Fault> {
     let speech = &attempt.tasks.parts.speech;
-    let (summary, files) = match step {
-        Step::Subtitles(transcribe) => (None, speech.subtitles(transcribe, work).await?),
+    match step {
+        Step::Subtitles(transcribe) => Ok((speech.subtitles(transcribe, work).await?, None)),
         Step::Summary(summarize) => {
-            speech.summary(summarize, work).await.map(|(summary, files)| (Some(summary), files))?
+            let (summary, outcome) = speech.summary(summarize, work).await?;
+            Ok((outcome, Some(summary)))
         }
-        _ => return Err(Fault::new(FaultKind::Unsupported, "this step reads no words")),
-    };
-    Ok((StepOutcome { files, ..StepOutcome::default() }, summary))
+        _ => Err(Fault::new(FaultKind::Unsupported, "this step reads no words")),
+    }
 }
 
 /// Makes clear renditions as for the library, and from them the encrypted files of an export.

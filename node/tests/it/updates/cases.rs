@@ -318,10 +318,16 @@ fn streams(backend: &Client) -> Vec<Case> {
             .second(json!({ "reason": "", "until": now_ms() + DAY_MS }))
             .shown_as(&[("reason", "createdAt"), ("until", "createdAt")])
     };
+    let mut of_stream = ban("PUT /v1/streams/{stream}/ban", "/v1/streams/pirate/ban");
+    of_stream.first["coversRecordings"] = true.into();
+    of_stream.second["coversRecordings"] = false.into();
+    of_stream.shown_as =
+        &[("reason", "createdAt"), ("until", "createdAt"), ("coversRecordings", "createdAt")];
 
     vec![
-        ban("PUT /v1/streams/{stream}/ban", "/v1/streams/pirate/ban"),
-        ban("PUT /v1/streams/{stream}/viewers/ban", "/v1/streams/show/viewers/ban?viewer=eve"),
+        of_stream,
+        ban("PUT /v1/streams/{stream}/viewers/ban", "/v1/streams/show/viewers/ban?viewer=eve")
+            .untried(&["coversRecordings"]),
         Case::new("PUT /v1/streams/{stream}/card", backend, "/v1/streams/show/card")
             .shown_at("/v1/stream-cards")
             .first(json!({
@@ -340,8 +346,17 @@ async fn assets(backend: &Client) -> Vec<Case> {
     let parent = backend.post("/v1/categories", json!({ "name": "All" })).ok().await["id"].take();
     let category = create(backend, "/v1/categories", json!({ "name": "Talks" })).await;
     let asset = create(backend, "/v1/assets", json!({ "name": "Draft" })).await;
+    // On an asset of its own, whose size no other case sees.
+    let subtitled = create(backend, "/v1/assets", json!({})).await;
+    let upload = backend.put(&format!("{subtitled}/subtitles/en"), Value::Null);
+    let track = upload.body("text/vtt", "WEBVTT\n\n00:00.000 --> 00:01.000\nHi\n").ok().await;
+    let track = format!("{subtitled}/tracks/{}", string(&track["id"]));
 
     vec![
+        Case::new("PATCH /v1/assets/{id}/tracks/{file}", backend, &track)
+            .shown_at(&format!("{subtitled}/tracks"))
+            .first(json!({ "label": "Full", "language": "de", "pinned": true }))
+            .second(json!({ "label": null, "language": "fr", "pinned": false })),
         Case::new("PATCH /v1/categories/{id}", backend, &category)
             .first(json!({ "name": "Talks", "parent": parent }))
             .second(json!({ "name": "Shows", "parent": null }))

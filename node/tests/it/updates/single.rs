@@ -4,6 +4,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     // The body is a file, or there is none.
     "PATCH /v1/assets/uploads/{id}",
     "PATCH /v1/uploads/{file}",
+    "PUT /v1/assets/{id}/chapters",
     "PUT /v1/assets/{id}/cover",
     "PUT /v1/assets/{id}/original",
     "PUT /v1/assets/{id}/subtitles/{language}",
@@ -12,6 +13,7 @@ pub(super) const OPERATIONS: &[&str] = &[
     // It sets one value.
     "PATCH /v1/accounts/{user}/state",
     "PUT /v1/accounts/{user}/password",
+    "PUT /v1/assets/{id}/played",
     "PUT /v1/blocks/{user}",
     "PUT /v1/console/password",
     "PUT /v1/conversations/{conversation}/delivered",

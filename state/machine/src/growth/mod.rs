@@ -149,6 +149,7 @@ impl Growth for library::Action {
             Self::Set(Category(_) | ExpiresAt(_) | Cover(_) | Encryption(_))
             | Self::RequireVersion(_)
             | Self::RequireStage(_)
+            | Self::EditFile { .. }
             | Self::Touch
             | Self::AddFile(_)
             | Self::DescribeFile { .. }

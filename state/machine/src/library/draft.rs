@@ -91,6 +91,11 @@ impl Draft {
                 let file = self.file(tx, &id).ok_or(ErrorCode::FileNotFound)?;
                 self.files.insert(id, Some(File { probe: Some(probe), ..file }));
             }
+            Action::EditFile { file: id, json } => {
+                let mut file = self.file(tx, &id).ok_or(ErrorCode::FileNotFound)?;
+                file.about.json = json;
+                self.files.insert(id, Some(file));
+            }
             Action::RemoveFile(id) => self.remove_file(tx, id),
             Action::Uploaded if matches!(asset.stage, Stage::Uploading | Stage::Failed) => {
                 (asset.stage, asset.fault) = (Stage::Preparing, None);

@@ -57,11 +57,13 @@ impl Command {
     /// The feature level that it needs, also within the command of another domain.
     #[must_use]
     pub fn level(&self) -> Level {
-        let is_review = |change: &Change| matches!(change.action, Action::Review(_));
-        match self {
-            Self::Change(changes) if changes.iter().any(is_review) => Level::STORE,
+        let Self::Change(changes) = self else { return Level::LIBRARY };
+        let needed = changes.iter().map(|change| match change.action {
+            Action::Review(_) => Level::STORE,
+            Action::EditFile { .. } => Level::RELEASE_0_4,
             _ => Level::LIBRARY,
-        }
+        });
+        needed.max().unwrap_or(Level::LIBRARY)
     }
 }
 
@@ -113,6 +115,13 @@ pub enum Action {
     Delete,
     /// Changes its review. It needs [`Level::STORE`].
     Review(ReviewChange),
+    /// Replaces the description of a file. It needs [`Level::RELEASE_0_4`].
+    EditFile {
+        /// The file's id.
+        file: String,
+        /// Its new [`NewFile::json`].
+        json: String,
+    },
 }
 
 /// A field of an asset, with its value.
@@ -229,7 +238,7 @@ impl Asset {
     }
 }
 
-/// What is fixed when a file is added.
+/// What is given when a file is added. Only its description can change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewFile {
     /// Unique in the cluster.

@@ -332,3 +332,20 @@ fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
     held.review.hold();
     assert_eq!(crate::table::encode(&held), crate::table::encode(&super::Asset::default()));
 }
+
+#[test]
+fn the_description_of_a_file_is_edited_in_its_place_and_needs_its_level() {
+    let mut replica = with_blobs(&["a", "b"]);
+    change(&mut replica, "AS", &[create(Details::default()), add("a"), add("b")]).unwrap();
+    let edit = |file: &str| Action::EditFile { file: file.into(), json: "{}".into() };
+
+    change(&mut replica, "AS", &[edit("a")]).unwrap();
+    let stored = files(&replica.rows, "AS");
+    let stored: Vec<_> = stored.iter().map(|file| (&*file.about.id, &*file.about.json)).collect();
+    assert_eq!(stored, [("a", "{}"), ("b", "")]);
+    assert_eq!(references(&replica, "a"), 1);
+    assert_eq!(change(&mut replica, "AS", &[edit("c")]), Err(ErrorCode::FileNotFound));
+
+    let command = Command::Change(vec![Change { asset: "AS".into(), action: edit("a") }]);
+    assert_eq!(command.level(), Level::RELEASE_0_4);
+}

@@ -27,6 +27,7 @@ export const words: Translation<typeof en> = {
   off: "Aus",
   on: "An",
   original: "Original",
+  automatic: "{name} (automatisch)",
   chapter: "Kapitel",
   forbidden: "Dieser Link ist abgelaufen oder gilt auf dieser Seite nicht.",
   notFound: "Dieses Video gibt es nicht mehr.",

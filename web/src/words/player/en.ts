@@ -24,6 +24,7 @@ export const en = {
   off: "Off",
   on: "On",
   original: "original",
+  automatic: "{name} (automatic)",
   chapter: "Chapter",
   forbidden: "This link has expired, or is not valid on this page.",
   notFound: "This video does not exist any more.",

@@ -1,0 +1,284 @@
+//! An asset's subtitles and chapters: listing, uploading, naming and choosing them.
+
+use axum::{
+    body::{Body, Bytes},
+    extract::State,
+    http::{HeaderMap, Uri, header},
+    response::Response,
+};
+use media_api::{
+    Endpoints, Error, LibraryCaller, LibraryRequest, Operation, PathParameters, Right, json,
+    schemas,
+};
+use media_model::{
+    asset::{AssetFile, FileRole},
+    language::language_tag,
+    track::{self, LABEL_CHARS_MAX, TrackMethod, TrackOrigin},
+};
+use media_subtitles::{EncodingHints, SubtitleError, to_chapters, to_webvtt};
+use platform_http::rest::query_of;
+use proto::error::ErrorCode;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    assets::change,
+    conditional::patch,
+    files::{add, description, new_file, read, removal, unpinning},
+};
+use crate::{AssetRecord, Library, StoredFile};
+
+const UPLOAD_BYTES_MAX: usize = 4 << 20;
+
+const LIST: Operation = Operation::new(
+    ("GET", "/v1/assets/{id}/tracks"),
+    None,
+    "AssetTrackList",
+    "The subtitles and chapters of an asset, with their origins.",
+);
+const EDIT: Operation = Operation::new(
+    ("PATCH", "/v1/assets/{id}/tracks/{file}"),
+    Some("AssetTrackEdit"),
+    "AssetTrack",
+    "Names a track, corrects its language, or pins it as the chosen one.",
+);
+const PUT_SUBTITLES: Operation = Operation {
+    query: &["label"],
+    ..Operation::new(
+        ("PUT", "/v1/assets/{id}/subtitles/{language}"),
+        Operation::FILE,
+        "AssetFile",
+        "Makes the body, WebVTT, SRT, ASS or TTML, the asset's subtitles in a language.",
+    )
+};
+const PUT_CHAPTERS: Operation = Operation {
+    query: &["label", "language"],
+    ..Operation::new(
+        ("PUT", "/v1/assets/{id}/chapters"),
+        Operation::FILE,
+        "AssetFile",
+        "Makes the body, a subtitle file or lines such as `1:30 Title`, the asset's chapters.",
+    )
+};
+
+/// The tracks of an asset.
+#[derive(Serialize, JsonSchema)]
+struct AssetTrackList {
+    /// Oldest first.
+    subtitles: Vec<AssetTrack>,
+    /// Oldest first.
+    chapters: Vec<AssetTrack>,
+}
+
+/// Subtitles or chapters of an asset.
+#[derive(Serialize, JsonSchema)]
+struct AssetTrack {
+    /// The id of its WebVTT file.
+    file: String,
+    /// A BCP 47 tag; `und` if it is unknown.
+    language: String,
+    /// Its name for viewers; empty if it has none.
+    label: String,
+    /// Who wrote it.
+    origin: TrackOrigin,
+    /// How a machine made subtitles.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    method: Option<TrackMethod>,
+    /// Whether viewers get it: one track of chapters, and one of subtitles in each language.
+    offered: bool,
+    /// Whether it is the one of its kind that counts. Steps read the chosen subtitles.
+    chosen: bool,
+    /// Whether it is chosen by request, and not by its origin.
+    pinned: bool,
+}
+
+/// Changes of a track. Absent fields stay.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default)]
+struct AssetTrackEdit {
+    /// Up to 64 characters; `null` or an empty text removes it.
+    label: Option<String>,
+    /// A BCP 47 tag.
+    language: Option<String>,
+    /// Chooses it whatever its origin, and keeps tasks from replacing it.
+    pinned: Option<bool>,
+}
+
+pub(super) fn endpoints() -> Endpoints<Library> {
+    Endpoints::default()
+        .route(LIST, list)
+        .route(EDIT, edit)
+        .route(PUT_SUBTITLES, put_subtitles)
+        .route(PUT_CHAPTERS, put_chapters)
+        .with_schemas(schemas!(AssetTrackList, AssetTrack, AssetTrackEdit))
+}
+
+async fn list(
+    State(library): State<Library>,
+    PathParameters(id): PathParameters<String>,
+    caller: LibraryCaller,
+) -> Result<Response, Error> {
+    let record = library.find_to_edit(caller.require(Right::Read)?, &id).await?;
+    let subtitles = tracks(&record, FileRole::Subtitles);
+    Ok(json(&AssetTrackList { subtitles, chapters: tracks(&record, FileRole::Chapters) }))
+}
+
+fn tracks(record: &AssetRecord, role: FileRole) -> Vec<AssetTrack> {
+    let (offered, chosen) = match role {
+        FileRole::Subtitles => (record.offered_subtitles(), record.chosen_subtitles()),
+        _ => (Vec::from_iter(record.chosen_chapters()), record.chosen_chapters()),
+    };
+    let track = |StoredFile { file, .. }: &StoredFile| AssetTrack {
+        file: file.id.clone(),
+        language: file.track_language().into(),
+        label: file.label.clone(),
+        origin: file.track_origin(),
+        method: file.method,
+        offered: offered.iter().any(|other| other.file.id == file.id),
+        chosen: chosen.is_some_and(|other| other.file.id == file.id),
+        pinned: file.pinned,
+    };
+    record.files_of(role).map(track).collect()
+}
+
+async fn edit(
+    State(library): State<Library>,
+    PathParameters((id, file)): PathParameters<(String, String)>,
+    request: LibraryRequest,
+) -> Result<Response, Error> {
+    let scope = request.caller.require(Right::Write)?;
+    let AssetTrackEdit { label, language, pinned } = patch(request.fields)?;
+    let record = library.find_to_edit(scope, &id).await?;
+    let stored = record.file(&file).filter(|stored| stored.file.is_track());
+    let stored = stored.ok_or(ErrorCode::FileNotFound)?;
+
+    let mut edited = stored.file.clone();
+    edited.label = label.as_deref().map_or(Ok(edited.label), checked_label)?;
+    edited.language = language.as_deref().map_or(Ok(edited.language), checked_language)?;
+    edited.pinned = pinned.unwrap_or(edited.pinned);
+    let role = edited.role;
+    let mut changes = if pinned == Some(true) { unpinning(&record, role) } else { Vec::new() };
+    changes.push(description(stored, edited));
+    change(&library, &request.parts.headers, &record.asset, changes).await?;
+
+    let record = library.find_to_edit(scope, &id).await?;
+    let track = tracks(&record, role).into_iter().find(|track| track.file == file);
+    Ok(json(&track.ok_or(ErrorCode::FileNotFound)?))
+}
+
+/// The upload replaces all subtitles of its language.
+async fn put_subtitles(
+    State(library): State<Library>,
+    PathParameters((id, language)): PathParameters<(String, String)>,
+    caller: LibraryCaller,
+    (uri, headers): (Uri, HeaderMap),
+    body: Body,
+) -> Result<Response, Error> {
+    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
+    let language = checked_language(&language)?;
+    let label = parameter(&uri, &PUT_SUBTITLES, "label", checked_label)?;
+    let upload = read(body, UPLOAD_BYTES_MAX).await?;
+    let webvtt = convert(upload, &headers, &language, "subtitles", to_webvtt).await?;
+
+    let subtitles = record.files_of(FileRole::Subtitles);
+    let replaced: Vec<_> =
+        subtitles.filter(|old| old.file.language.eq_ignore_ascii_case(&language)).collect();
+    let file = new_file(FileRole::Subtitles, format!("{language}.vtt"), "text/vtt");
+    let file = AssetFile {
+        language,
+        label: label.unwrap_or_else(|| earlier_label(&replaced)),
+        pinned: replaced.iter().any(|old| old.file.pinned),
+        ..file
+    };
+    let changes = replaced.into_iter().map(removal).collect();
+    add(&library, &headers, &record, file, webvtt.into(), changes).await
+}
+
+/// The upload replaces the chapters that were uploaded before, and becomes the chosen ones.
+async fn put_chapters(
+    State(library): State<Library>,
+    PathParameters(id): PathParameters<String>,
+    caller: LibraryCaller,
+    (uri, headers): (Uri, HeaderMap),
+    body: Body,
+) -> Result<Response, Error> {
+    let record = library.find_to_edit(caller.require(Right::Write)?, &id).await?;
+    let label = parameter(&uri, &PUT_CHAPTERS, "label", checked_label)?;
+    let chapters = || record.files_of(FileRole::Chapters);
+    let replaced: Vec<_> =
+        chapters().filter(|old| old.file.track_origin() == TrackOrigin::Person).collect();
+    let language = parameter(&uri, &PUT_CHAPTERS, "language", checked_language)?
+        .or_else(|| Some(replaced.last()?.file.language.clone()))
+        .unwrap_or_default();
+
+    let duration = record.asset.info.as_ref().map(|info| info.duration.duration());
+    let duration_ms = duration.and_then(|duration| u64::try_from(duration.as_millis()).ok());
+    let upload = read(body, UPLOAD_BYTES_MAX).await?;
+    let webvtt = convert(upload, &headers, &language, "chapters", move |upload, hints| {
+        to_chapters(upload, hints, duration_ms)
+    });
+    let webvtt = webvtt.await?;
+
+    let file = AssetFile {
+        language,
+        label: label.unwrap_or_else(|| earlier_label(&replaced)),
+        pinned: chapters().any(|old| old.file.pinned),
+        ..new_file(FileRole::Chapters, "chapters.vtt".into(), "text/vtt")
+    };
+    let mut changes = unpinning(&record, FileRole::Chapters);
+    changes.extend(replaced.into_iter().map(removal));
+    add(&library, &headers, &record, file, webvtt.into(), changes).await
+}
+
+/// A correction keeps the name that a person gave.
+fn earlier_label(replaced: &[&StoredFile]) -> String {
+    let uploaded = replaced.iter().rfind(|old| old.file.track_origin() == TrackOrigin::Person);
+    uploaded.map(|old| old.file.label.clone()).unwrap_or_default()
+}
+
+fn parameter(
+    uri: &Uri,
+    operation: &Operation,
+    name: &str,
+    check: fn(&str) -> Result<String, Error>,
+) -> Result<Option<String>, Error> {
+    let query = query_of(uri.query(), operation.query)?;
+    query.into_iter().find(|(given, _)| given == name).map(|(_, value)| check(&value)).transpose()
+}
+
+fn checked_label(text: &str) -> Result<String, Error> {
+    if text.trim().chars().count() > LABEL_CHARS_MAX {
+        let cause = format!("it has more than {LABEL_CHARS_MAX} characters");
+        return Err(Error::field("label", cause));
+    }
+    Ok(track::label(text))
+}
+
+fn checked_language(text: &str) -> Result<String, Error> {
+    language_tag(text)
+        .ok_or_else(|| Error::field("language", "a tag such as en or zh-Hans is expected"))
+}
+
+/// An upload as WebVTT. Detecting its encoding takes too long for the reactor.
+async fn convert(
+    upload: Bytes,
+    headers: &HeaderMap,
+    language: &str,
+    field: &str,
+    converter: impl FnOnce(&[u8], EncodingHints<'_>) -> Result<String, SubtitleError> + Send + 'static,
+) -> Result<String, Error> {
+    let charset = charset(headers).map(str::to_owned);
+    let language = language.to_owned();
+    let converted = tokio::task::spawn_blocking(move || {
+        converter(&upload, EncodingHints { charset: charset.as_deref(), language: &language })
+    });
+    converted.await.map_err(|_| Error::Internal)?.map_err(|error| Error::field(field, error))
+}
+
+/// The parameter `charset` of the `Content-Type`.
+fn charset(headers: &HeaderMap) -> Option<&str> {
+    let content_type = headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
+    let mut parameters = content_type.split(';').filter_map(|parameter| parameter.split_once('='));
+    let (_, value) = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))?;
+    Some(value.trim().trim_matches('"'))
+}

@@ -1,0 +1,185 @@
+//! An asset's tracks of subtitles and chapters, and which of them count.
+//!
+//! A track is a file with one of those two roles. Every function takes an asset's files oldest
+//! first.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::asset::{AssetFile, FileRole};
+
+/// Begins the name of a track that was part of its asset's original.
+pub const EMBEDDED_PREFIX: &str = "embedded-";
+/// Begins the name of the language engine's translations.
+pub const TRANSLATION_PREFIX: &str = "translation-";
+/// The characters of a label.
+pub const LABEL_CHARS_MAX: usize = 64;
+
+/// Who wrote a track. A person's goes before a file's, and that before a machine's.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum TrackOrigin {
+    /// A task made it.
+    Machine,
+    /// It came within the uploaded video.
+    File,
+    /// It was uploaded by itself.
+    Person,
+}
+
+/// How a machine made subtitles.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum TrackMethod {
+    /// It wrote down the speech.
+    Speech,
+    /// It read them in the picture.
+    Picture,
+    /// It translated.
+    Translation,
+}
+
+/// A track that viewers get.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct OfferedTrack {
+    /// `subtitles` or `chapters`.
+    pub role: FileRole,
+    /// A BCP 47 tag; `und` if it is unknown.
+    pub language: String,
+    /// Its name for viewers; empty if it has none.
+    pub label: String,
+    /// Players should mark a `machine`'s as automatic.
+    pub origin: TrackOrigin,
+    /// Of its WebVTT.
+    pub url: String,
+}
+
+impl AssetFile {
+    /// Whether it holds subtitles or chapters.
+    #[must_use]
+    pub const fn is_track(&self) -> bool {
+        matches!(self.role, FileRole::Subtitles | FileRole::Chapters)
+    }
+
+    /// Who wrote a track. Files that state no origin show it by their task and name.
+    #[must_use]
+    pub fn track_origin(&self) -> TrackOrigin {
+        self.origin.unwrap_or_else(|| match self.task {
+            None => TrackOrigin::Person,
+            Some(_) if self.name.starts_with(EMBEDDED_PREFIX) => TrackOrigin::File,
+            Some(_) => TrackOrigin::Machine,
+        })
+    }
+
+    /// The language of a track; `und` if it is unknown.
+    #[must_use]
+    pub fn track_language(&self) -> &str {
+        if self.language.is_empty() { "und" } else { &self.language }
+    }
+
+    /// Whether a machine has translated it.
+    #[must_use]
+    pub fn is_translation(&self) -> bool {
+        self.method == Some(TrackMethod::Translation) || self.name.starts_with(TRANSLATION_PREFIX)
+    }
+
+    fn rank(&self) -> (bool, TrackOrigin) {
+        (self.pinned, self.track_origin())
+    }
+}
+
+/// The subtitles that viewers get, oldest first: of each language the pinned ones, or else the
+/// newest of the highest origin.
+#[must_use]
+pub fn offered_subtitles<'a>(files: &[&'a AssetFile]) -> Vec<&'a AssetFile> {
+    let mut offered: Vec<&AssetFile> = Vec::new();
+    for file in files.iter().copied().filter(|file| file.role == FileRole::Subtitles) {
+        let is_rival = |other: &AssetFile| other.track_language() == file.track_language();
+        if !offered.iter().any(|other| is_rival(other) && other.rank() > file.rank()) {
+            offered.retain(|other| !is_rival(other));
+            offered.push(file);
+        }
+    }
+    offered
+}
+
+/// The subtitles that steps read. Unless some are pinned, they are in one language, rather no
+/// translation, and of the highest origin.
+#[must_use]
+pub fn chosen_subtitles<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
+    let offered = offered_subtitles(files);
+    if let Some(pinned) = offered.iter().rfind(|file| file.pinned) {
+        return Some(pinned);
+    }
+
+    let rank = |file: &AssetFile| (!file.is_translation(), file.track_origin());
+    let single = || offered.iter().copied().filter(|file| !file.language.contains("-x-"));
+    let best = single().map(rank).max()?;
+    let mut alike = single().filter(|file| rank(file) == best);
+    // People add the spoken language first. A machine's later transcript corrects its earlier one.
+    if best == (true, TrackOrigin::Machine) { alike.next_back() } else { alike.next() }
+}
+
+/// The chapters that viewers get: the pinned ones, or else the newest of the highest origin.
+#[must_use]
+pub fn chosen_chapters<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
+    let chapters = files.iter().copied().filter(|file| file.role == FileRole::Chapters);
+    chapters.max_by_key(|file| file.rank())
+}
+
+/// A text as a label: one line, cut to its limit.
+#[must_use]
+pub fn label(text: &str) -> String {
+    text.replace(char::is_control, " ").trim().chars().take(LABEL_CHARS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{AssetFile, FileRole, chosen_chapters, chosen_subtitles, offered_subtitles};
+
+    /// Subtitles as 0.3.0 stored them. The language ends the name, and only uploads have no prefix.
+    fn file(name: &str) -> AssetFile {
+        let (task, language) = match name.split_once('-') {
+            Some((_, language)) => (Some("TK".into()), language),
+            None => (None, name),
+        };
+        let role = FileRole::Subtitles;
+        AssetFile { role, name: name.into(), language: language.into(), task, ..Default::default() }
+    }
+
+    fn offered_and_chosen(files: &[AssetFile]) -> (Vec<&str>, &str) {
+        let files: Vec<_> = files.iter().collect();
+        let offered = offered_subtitles(&files).into_iter().map(|file| &*file.name).collect();
+        (offered, chosen_subtitles(&files).map_or("", |file| &file.name))
+    }
+
+    #[test]
+    fn a_higher_origin_counts_whichever_came_first() {
+        let files =
+            ["en", "embedded-en", "subtitles-en", "embedded-fr", "translation-fr"].map(file);
+        assert_eq!(offered_and_chosen(&files), (vec!["en", "embedded-fr"], "en"));
+        let files = ["subtitles-cy", "en", "fr"].map(file);
+        assert_eq!(offered_and_chosen(&files).1, "en");
+    }
+
+    #[test]
+    fn of_a_machine_the_newest_transcript_is_read_and_no_translation() {
+        let files = ["subtitles-cy", "subtitles-en", "translation-de", "translation-de-x-en"];
+        assert_eq!(offered_and_chosen(&files.map(file)).1, "subtitles-en");
+    }
+
+    #[test]
+    fn a_pinned_track_goes_before_a_persons() {
+        let mut files =
+            [AssetFile { pinned: true, ..file("subtitles-en") }, file("en"), file("fr")];
+        assert_eq!(offered_and_chosen(&files), (vec!["subtitles-en", "fr"], "subtitles-en"));
+
+        files.iter_mut().for_each(|file| file.role = FileRole::Chapters);
+        assert_eq!(chosen_chapters(&files.each_ref()).unwrap().name, "subtitles-en");
+        files[0].pinned = false;
+        assert_eq!(chosen_chapters(&files.each_ref()).unwrap().name, "fr");
+    }
+}

@@ -1,0 +1,328 @@
+//! What parts, reels and edits get from the assets that they show: encryption, expiry, subtitles
+//! and chapters. Whatever they lack of these, or of the audio tracks, is a warning.
+//!
+//! Holds and blocks are in `review`, because they also pass through watermarks.
+
+use std::collections::BTreeMap;
+
+use media_library::{AssetRecord, Change, CueList, StoredFile};
+use media_model::{
+    Fault, FaultKind,
+    asset::{AssetFile, FileRole},
+    info::MediaInfo,
+    location::MediaInput,
+    step::Step,
+    unit::Seconds,
+};
+use media_sandbox::Workspace;
+use media_steps::Cut;
+use proto::error::ErrorCode;
+
+use super::{Attempt, keep::Results, written};
+use crate::{
+    rules::spec::{StepSpec, TaskSpec},
+    store::Stored,
+};
+
+/// The files of subtitles and chapters that one step passes on. They share its command of 1 MiB.
+const TRACK_FILES_MAX: usize = 400;
+/// A file whose length differs from its asset's by more seconds has times of its own.
+const DURATION_ERROR_S_MAX: f64 = 0.25;
+
+/// An asset that a step makes of stretches of its inputs.
+#[derive(Clone, Debug)]
+pub(super) struct Heir {
+    pub(super) asset: String,
+    /// What it shows, in order: a clip's input, or with `None` the step's, and the cut if that is
+    /// known.
+    pub(super) stretches: Vec<(Option<MediaInput>, Option<Cut>)>,
+    pub(super) audio_tracks: usize,
+}
+
+/// An asset behind an input.
+struct Ancestor {
+    record: AssetRecord,
+    /// Whether the asset's tracks fit the input.
+    has_same_times: bool,
+}
+
+/// The assets behind the inputs of a step that makes assets, and nothing for any other step.
+#[derive(Default)]
+pub(super) struct Heritage {
+    /// By the keys of [`Heir::stretches`].
+    ancestors: BTreeMap<Option<MediaInput>, Ancestor>,
+    /// What the step's input holds, if it is from outside.
+    outside: Option<MediaInfo>,
+}
+
+/// The same track in the ancestors that have it.
+type TrackSources<'a> = Vec<(&'a Option<MediaInput>, &'a Ancestor, &'a StoredFile)>;
+
+impl Heritage {
+    /// Reads the assets before the work, during which they may be deleted. `named` is the step's
+    /// input, which holds `info`.
+    pub(super) async fn of(
+        attempt: &Attempt,
+        task: &Stored,
+        (spec, step): (&TaskSpec, &StepSpec),
+        (named, info): (&MediaInput, &MediaInfo),
+    ) -> Result<Self, Fault> {
+        let inputs: Vec<Option<MediaInput>> = match &step.step {
+            Step::Edit(edit) => edit.clips.iter().map(|clip| clip.input.clone()).collect(),
+            Step::Split(split) if !split.list_only => vec![None],
+            Step::Highlights(highlights) if !highlights.list_only => vec![None],
+            _ => Vec::new(),
+        };
+
+        let mut heritage = Self::default();
+        for input in inputs {
+            if heritage.ancestors.contains_key(&input) {
+                continue;
+            }
+            let mut found = ancestor(attempt, task, input.as_ref().unwrap_or(named)).await?;
+            if found.is_none() && input.is_none() {
+                heritage.outside = Some(info.clone());
+                // An earlier step's export shows the task's own input.
+                found = ancestor(attempt, task, &spec.input).await?;
+                found = found.map(|it| Ancestor { has_same_times: fits(&it.record, info), ..it });
+            }
+            heritage.ancestors.extend(found.map(|ancestor| (input, ancestor)));
+        }
+        Ok(heritage)
+    }
+
+    /// Passes everything on to the heirs among `results`, as it is by now.
+    pub(super) async fn pass_on(
+        mut self,
+        attempt: &Attempt,
+        step: &StepSpec,
+        workspace: &Workspace,
+        results: &mut Results,
+    ) -> Result<(), Fault> {
+        if step.export().is_some() {
+            results.made.warnings.extend(self.left_by_export());
+            return Ok(());
+        }
+        let heirs = std::mem::take(&mut results.heirs);
+        if heirs.is_empty() {
+            return Ok(());
+        }
+
+        self.refresh(attempt).await?;
+        self.protect(&heirs, results);
+        let mut files_left = TRACK_FILES_MAX;
+        let mut left_behind = Vec::new();
+        for sources in self.tracks() {
+            let Some((_, _, StoredFile { file: first, .. })) = sources.first() else { continue };
+            let name = match first.role {
+                FileRole::Chapters => "chapters".to_owned(),
+                _ => format!("subtitles in {}", first.track_language()),
+            };
+            let texts = match cut(attempt, &sources, &heirs).await? {
+                Some(texts) if texts.len() <= files_left => texts,
+                Some(_) | None => {
+                    left_behind.push(name);
+                    continue;
+                }
+            };
+
+            let origin = sources.iter().map(|(.., stored)| stored.file.track_origin()).min();
+            let mut files = Vec::new();
+            for (asset, webvtt) in texts {
+                let path = workspace.path(format!("inherited{files_left}"));
+                files_left -= 1;
+                tokio::fs::write(&path, webvtt).await?;
+                files.push((asset, AssetFile { origin, ..first.clone() }, path));
+            }
+            results.add_copies(attempt, files).await?;
+        }
+
+        results.made.warnings.extend(self.left_behind(&heirs, &left_behind));
+        Ok(())
+    }
+
+    /// An asset may have been encrypted or corrected during hours of encoding.
+    async fn refresh(&mut self, attempt: &Attempt) -> Result<(), Fault> {
+        for Ancestor { record, has_same_times } in self.ancestors.values_mut() {
+            match attempt.tasks.parts.library.find(&record.scope, &record.asset.id).await {
+                Ok(current) => *record = current,
+                // Its protection still counts, but its files are gone.
+                Err(error) if error.code == ErrorCode::AssetNotFound => *has_same_times = false,
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(())
+    }
+
+    fn records(&self) -> impl Iterator<Item = &AssetRecord> {
+        self.ancestors.values().map(|ancestor| &ancestor.record)
+    }
+
+    /// Every heir gets the earliest expiry, and the encryption of the first of its sources that has
+    /// one. They are part of the command that creates it, so it never plays without them.
+    fn protect(&self, heirs: &[Heir], results: &mut Results) {
+        let expires_at = self.records().filter_map(|record| record.asset.expires_at).min();
+        for change in &mut results.effects.library {
+            if let Change::Create { id, asset, .. } = change
+                && heirs.iter().any(|heir| heir.asset == *id)
+            {
+                asset.expires_at = expires_at;
+            }
+        }
+
+        for Heir { asset, stretches, .. } in heirs {
+            let sources = stretches.iter().filter_map(|(input, _)| self.ancestors.get(input));
+            let mut encrypted = sources.map(|it| &it.record).filter(|it| it.encryption.is_some());
+            let Some(first) = encrypted.next() else { continue };
+            if encrypted.any(|other| other.encryption != first.encryption) {
+                let id = &first.asset.id;
+                let warning =
+                    format!("the sources are encrypted differently; that of {id} is used");
+                results.made.warnings.push(warning);
+            }
+            let encryption = first.encryption.clone();
+            results.effects.library.push(Change::Encrypt { asset: asset.clone(), encryption });
+        }
+    }
+
+    /// The tracks that viewers get. The chosen subtitles are first, and so stay the chosen ones.
+    fn tracks(&self) -> Vec<TrackSources<'_>> {
+        let mut tracks: Vec<TrackSources<'_>> = Vec::new();
+        for (input, ancestor) in &self.ancestors {
+            let record = &ancestor.record;
+            let chosen = record.chosen_subtitles().map(|stored| &stored.file.id);
+            let mut offered = record.offered_subtitles();
+            offered.sort_by_key(|stored| Some(&stored.file.id) != chosen);
+
+            for stored in offered.into_iter().chain(record.chosen_chapters()) {
+                let is_same = |other: &AssetFile| {
+                    other.role == stored.file.role
+                        && (other.role == FileRole::Chapters
+                            || other.track_language() == stored.file.track_language())
+                };
+                let source = (input, ancestor, stored);
+                let is_track = |it: &&mut TrackSources<'_>| {
+                    it.first().is_some_and(|(.., other)| is_same(&other.file))
+                };
+                match tracks.iter_mut().find(is_track) {
+                    Some(sources) => sources.push(source),
+                    None => tracks.push(vec![source]),
+                }
+            }
+        }
+        tracks
+    }
+
+    fn left_behind(&self, heirs: &[Heir], tracks: &[String]) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !tracks.is_empty() {
+            warnings.push(format!(
+                "the {} are left behind: their times in the result are unknown, or more than \
+                 {TRACK_FILES_MAX} files would be made",
+                tracks.join(", ")
+            ));
+        }
+        if self.ancestors.is_empty() && self.outside.iter().any(|it| !it.subtitles.is_empty()) {
+            let advice = "make an asset of it first";
+            warnings.push(format!("the text tracks of the input are left behind; {advice}"));
+        }
+
+        let sources = self.records().filter_map(|record| record.asset.info.as_ref());
+        let all = sources.chain(&self.outside).map(|info| info.audio.len()).max().unwrap_or(0);
+        let kept = heirs.iter().map(|heir| heir.audio_tracks).min().unwrap_or(0);
+        if kept < all {
+            warnings.push(format!("{kept} of {all} audio tracks are kept"));
+        }
+        warnings
+    }
+
+    fn left_by_export(&self) -> Option<String> {
+        let any = |has: fn(&AssetRecord) -> bool| self.records().any(has);
+        let lost = [
+            ("encryption", any(|record| record.encryption.is_some())),
+            ("expiry", any(|record| record.asset.expires_at.is_some())),
+            ("subtitles", any(|record| !record.offered_subtitles().is_empty())),
+            ("chapters", any(|record| record.chosen_chapters().is_some())),
+        ];
+        let lost: Vec<_> = lost.into_iter().filter(|(_, is)| *is).map(|(name, _)| name).collect();
+        (!lost.is_empty()).then(|| format!("an export lacks its source's {}", lost.join(", ")))
+    }
+}
+
+/// `None`: the input is from outside.
+async fn ancestor(
+    attempt: &Attempt,
+    task: &Stored,
+    input: &MediaInput,
+) -> Result<Option<Ancestor>, Fault> {
+    let library = &attempt.tasks.parts.library;
+    Ok(match input {
+        MediaInput::Asset(id) => {
+            Some(Ancestor { record: library.find(&task.scope, id).await?, has_same_times: true })
+        }
+        MediaInput::File(id) => {
+            let stored = library.find_file(&task.scope, id).await?;
+            let record = library.find(&task.scope, &stored.asset).await?;
+            let has_same_times = stored.file.info.is_some_and(|info| fits(&record, &info));
+            Some(Ancestor { record, has_same_times })
+        }
+        MediaInput::Url(_) | MediaInput::Object(_) => None,
+    })
+}
+
+/// Whether a file that holds `info` shows all of an asset.
+fn fits(record: &AssetRecord, info: &MediaInfo) -> bool {
+    let whole = record.asset.info.as_ref().map(|whole| whole.duration.0);
+    whole.is_some_and(|whole| (whole - info.duration.0).abs() <= DURATION_ERROR_S_MAX)
+}
+
+/// A track's WebVTT for each heir in which it has something to show. `None`: its times are unknown.
+async fn cut(
+    attempt: &Attempt,
+    sources: &TrackSources<'_>,
+    heirs: &[Heir],
+) -> Result<Option<Vec<(String, String)>>, Fault> {
+    let is_timed = |heir: &Heir| heir.stretches.iter().all(|(_, cut)| cut.is_some());
+    if !heirs.iter().all(is_timed) || !sources.iter().all(|(_, it, _)| it.has_same_times) {
+        return Ok(None);
+    }
+
+    let mut texts = Vec::new();
+    for (input, ancestor, stored) in sources {
+        let webvtt = written::read(&attempt.beside(&ancestor.record, stored).await?).await?;
+        texts.push(((*input).clone(), webvtt));
+    }
+    // One chapter divides nothing.
+    let has_chapters = sources.iter().any(|(.., stored)| stored.file.role == FileRole::Chapters);
+    let cues_min = if has_chapters { 2 } else { 1 };
+
+    let heirs = heirs.to_vec();
+    let cutting = tokio::task::spawn_blocking(move || {
+        let read = |(input, webvtt): (_, Vec<u8>)| {
+            Some((input, CueList::read(&String::from_utf8_lossy(&webvtt)).ok()?))
+        };
+        let lists = texts.into_iter().map(read).collect::<Option<BTreeMap<_, _>>>()?;
+        let text = |heir: Heir| {
+            let cues = Some(joined(&heir, &lists)).filter(|cues| cues.cue_count() >= cues_min)?;
+            Some((heir.asset, cues.into_webvtt()?))
+        };
+        Some(heirs.into_iter().filter_map(text).collect())
+    });
+    cutting.await.map_err(|error| Fault::new(FaultKind::WorkerDied, error))
+}
+
+fn joined(heir: &Heir, lists: &BTreeMap<Option<MediaInput>, CueList>) -> CueList {
+    let ms = |seconds: f64| {
+        u64::try_from(Seconds(seconds + 0.0005).duration().as_millis()).unwrap_or(u64::MAX)
+    };
+    let mut cues = CueList::default();
+    let mut at = 0.0;
+    for (input, cut) in &heir.stretches {
+        let Cut { start, seconds } = cut.unwrap_or_default();
+        if let Some(list) = lists.get(input) {
+            cues.append(list, ms(start)..ms(start + seconds), ms(at));
+        }
+        at += seconds;
+    }
+    cues
+}
