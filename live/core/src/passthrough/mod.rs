@@ -59,7 +59,7 @@ impl PassthroughEgress {
                 self.keyframe_every = spec.video.unwrap_or_default().keyframe_every;
                 let wanted = wanted(spec);
                 if self.wanted.as_ref().map(|(who, _)| who) != wanted.as_ref().map(|(who, _)| who) {
-                    self.clocks = SenderClocks::new();
+                    self.clocks = self.clocks.for_next_sender();
                 }
                 self.wanted = wanted;
                 self.choose(now);

@@ -20,11 +20,14 @@ const AHEAD: i64 = 20_000;
 /// microseconds.
 const PAUSE: i64 = 1_000_000;
 
-/// A packet and when it was captured.
+/// A packet and its times, in microseconds.
 #[derive(Clone, Debug)]
 pub(super) struct BufferedPacket {
     pub(super) packet: Packet,
+    /// When it was captured, on our clock.
     pub(super) captured: i64,
+    /// Its place on the sender's timeline.
+    pub(super) timestamp: i64,
 }
 
 /// What comes next.
@@ -52,9 +55,9 @@ pub(super) struct JitterBuffer {
 
 impl JitterBuffer {
     /// Inserts a packet. It is dropped if it is a duplicate, was already given up, or the buffer is
-    /// full.
-    pub(super) fn push(&mut self, held: BufferedPacket) {
-        let seq = held.packet.seq.0;
+    /// full. Otherwise `stamp` is told whether it is the newest, and gives its timestamp.
+    pub(super) fn push(&mut self, packet: &Packet, captured: i64, stamp: impl FnOnce(bool) -> i64) {
+        let seq = packet.seq.0;
         if let Some(next) = self.next
             && seq < next
             && next - seq <= JUMP_MAX
@@ -69,7 +72,12 @@ impl JitterBuffer {
         self.strays = 0;
         self.next.get_or_insert(seq);
         if self.held.len() < PACKETS_MAX {
-            self.held.entry(seq).or_insert(held);
+            let is_newest = self.held.last_key_value().is_none_or(|(last, _)| *last < seq);
+            self.held.entry(seq).or_insert_with(|| BufferedPacket {
+                packet: packet.clone(),
+                captured,
+                timestamp: stamp(is_newest),
+            });
         }
     }
 

@@ -12,7 +12,7 @@
 //!     match received {
 //!         // A decoder for this, from the next frame on.
 //!         ReceiverEvent::Video { .. } | ReceiverEvent::Audio { .. } => {}
-//!         // Decode at once, show or play at `play_at`.
+//!         // Pass it on with its timestamps, or decode it and show or play it at `play_at`.
 //!         ReceiverEvent::Frame { .. } => {}
 //!         // Conceal audio; video resumes at a key frame.
 //!         ReceiverEvent::Lost { .. } => {}
@@ -28,7 +28,7 @@
 //! over WebRTC.
 //!
 //! Codemap: `receiver` encoding selection and frame output; `jitter_buffer` reordering and loss;
-//! `depacketizer` payloads into frames, codec by codec; `clock` capture and playout times;
+//! `depacketizer` payloads into frames, codec by codec; `clock` timestamps and playout times;
 //! `packetizer` frames into payloads.
 
 mod clock;

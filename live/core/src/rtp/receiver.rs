@@ -10,7 +10,7 @@ use proto::{
 
 use super::{
     SenderClocks,
-    clock::Timeline,
+    clock::{Timeline, Timestamper},
     depacketizer::{Config, DepacketizedFrame, Depacketizer},
     jitter_buffer::{BufferedPacket, JitterBuffer, Next},
 };
@@ -44,8 +44,9 @@ pub enum ReceiverEvent {
         /// The configuration.
         config: Arc<AudioConfig>,
     },
-    /// A whole frame. Its `pts` and `dts` are when it was captured, on the clock of `now`; they do
-    /// not go back.
+    /// A whole frame. Its `pts` and `dts` are its sender's timestamp, on one timeline for all
+    /// tracks of that sender, which begins at the arrival of its first packet. They do not go
+    /// back.
     Frame {
         /// The frame.
         frame: Frame,
@@ -78,7 +79,7 @@ pub struct Receiver {
     /// Microseconds from capture to play.
     delay: i64,
     reported: Option<Config>,
-    /// When the last frame was captured.
+    /// The timestamp of the last frame.
     last: u64,
     /// Audio packets that are missing, unless the next one brings them.
     missing: u32,
@@ -89,6 +90,7 @@ pub struct Receiver {
 #[derive(Clone, Debug, Default)]
 struct Encoding {
     timeline: Option<Timeline>,
+    timestamper: Option<Timestamper>,
     buffer: JitterBuffer,
     unpacker: Option<Depacketizer>,
     heard_at: Option<Instant>,
@@ -147,7 +149,9 @@ impl Receiver {
             clocks.on_late(at, at - captured);
         }
         self.delay = i64::try_from(clocks.delay().as_micros()).unwrap_or(0);
-        self.encoding(quality).buffer.push(BufferedPacket { packet: packet.clone(), captured });
+
+        let Encoding { buffer, timestamper, .. } = self.encoding(quality);
+        buffer.push(packet, captured, |is_newest| clocks.timestamp(timestamper, packet, is_newest));
     }
 
     /// Returns what is ready at `now`; call until it is `None`.
@@ -220,7 +224,7 @@ impl Receiver {
                     unpacker.push(&held.packet, &mut frames);
                     self.report_loss(frames.len());
                     for frame in frames.drain(..) {
-                        self.on_frame(now, quality, held.captured, frame);
+                        self.on_frame(now, quality, &held, frame);
                     }
                 }
             }
@@ -260,7 +264,7 @@ impl Receiver {
         &mut self,
         now: Instant,
         quality: Quality,
-        captured: i64,
+        held: &BufferedPacket,
         frame: DepacketizedFrame,
     ) {
         let encoding = self.encoding(quality);
@@ -286,10 +290,9 @@ impl Receiver {
                 Config::Audio(config) => ReceiverEvent::Audio { config },
             });
         }
-        // Only audio has an age, in ticks of 48 kHz.
-        let captured = captured - i64::from(frame.age) * 125 / 6;
-        let play_at = Instant((captured + self.delay).max(0).unsigned_abs());
-        self.last = self.last.max(captured.max(0).unsigned_abs());
+        let age = i64::from(frame.age) * 1_000_000 / i64::from(held.packet.codec.clock_hz());
+        let play_at = Instant((held.captured - age + self.delay).max(0).unsigned_abs());
+        self.last = self.last.max((held.timestamp - age).max(0).unsigned_abs());
         let time = Time(self.last);
         let (keyframe, data) = (frame.keyframe, frame.data);
         let frame = Frame { kind, dts: time, pts: time, keyframe, data };

@@ -6,17 +6,23 @@
 //! browsers backdate it. Before the first report, and when reports are wrong, a track is timed by
 //! arrival. Corrections are slewed slowly enough to be inaudible; errors too large for that are
 //! stepped.
+//!
+//! That is for a mixer, which plays what it decodes. Frames that are passed on get `timestamps`
+//! instead, which do not depend on the path.
 
+mod media_time;
 mod target_delay;
 mod timeline;
+mod timestamps;
 mod windowed_min;
 
 use std::time::Duration;
 
 use proto::{media::MediaKind, time::Instant};
 
-pub(super) use self::timeline::Timeline;
-use self::{target_delay::TargetDelay, windowed_min::WindowedMin};
+use self::{target_delay::TargetDelay, timestamps::SharedTimeline, windowed_min::WindowedMin};
+pub(super) use self::{timeline::Timeline, timestamps::Timestamper};
+use crate::worker_protocol::Packet;
 
 /// Clocks are not believed beyond this, so that sums of them have room: 2 000 years.
 const CLOCK_MAX: i64 = 1 << 56;
@@ -55,6 +61,7 @@ pub struct SenderClocks {
     held: i64,
     held_at: i64,
     delay: TargetDelay,
+    timestamps: SharedTimeline,
 }
 
 impl SenderClocks {
@@ -62,6 +69,12 @@ impl SenderClocks {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// The clocks of another sender, whose timestamps go on from this one's.
+    #[must_use]
+    pub fn for_next_sender(&self) -> Self {
+        Self { timestamps: self.timestamps.continued(), ..Self::default() }
     }
 
     /// How long after its capture (and the minimum transit time) everything of this sender is
@@ -75,6 +88,18 @@ impl SenderClocks {
     pub(super) fn arrival(&mut self, now: Instant, arrived_us: u64) -> i64 {
         let (now, arrived) = (signed(now.0), signed(arrived_us));
         arrived + self.node.add(now, now - arrived)
+    }
+
+    /// The timestamp of a packet, by the timestamper of its encoding. `is_newest`: no packet with a
+    /// higher number has come.
+    pub(super) fn timestamp(
+        &mut self,
+        timestamper: &mut Option<Timestamper>,
+        packet: &Packet,
+        is_newest: bool,
+    ) -> i64 {
+        let timestamper = timestamper.get_or_insert_with(|| Timestamper::new(packet.codec.kind()));
+        timestamper.stamp(&mut self.timestamps, packet, is_newest)
     }
 
     /// Takes notice of how late a whole frame came. What no delay would help says nothing about the

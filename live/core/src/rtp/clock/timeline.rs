@@ -1,9 +1,9 @@
 //! Capture timeline of one encoding: maps RTP timestamps to the local clock.
 
-use proto::media::{MediaKind, RtpTime};
+use proto::media::MediaKind;
 
 use super::{
-    CLOCK_JUMP, CLOCK_MAX, LATE_MAX, SLEW_AUDIO, SenderClocks, signed, slew_towards,
+    CLOCK_JUMP, LATE_MAX, SLEW_AUDIO, SenderClocks, media_time::ClockRate, slew_towards,
     windowed_min::WindowedMin,
 };
 use crate::worker_protocol::{Packet, SenderClock};
@@ -13,10 +13,6 @@ const SLEW_VIDEO: i64 = 100_000;
 
 /// What is off by more than this is put right at once: a gap is better than minutes out of step.
 const JUMP: i64 = 100_000;
-
-/// A report is of the time at which it came. One that is further from the packets around it is of
-/// another clock.
-const REPORT_AGE_MAX: i64 = 15_000_000;
 
 /// Most by which capture-to-send latency of video exceeds that of audio, due to encoding, in
 /// microseconds. Any excess in its timestamps is distrusted. libwebrtc permanently backdates frames
@@ -84,8 +80,9 @@ impl Timeline {
         clocks: &mut SenderClocks,
         packet: &Packet,
     ) -> i64 {
-        let ticks = self.extend(packet.time, at);
-        let media = self.us(ticks);
+        let rate = ClockRate::of(self.kind);
+        let ticks = rate.extend(self.newest, packet.time, at);
+        let media = rate.us(ticks);
         self.transit.add(at, at - media);
         let fresh = self.read_report(packet.sender_clock, ticks);
         if let Basis::Report { zero } = self.basis
@@ -93,7 +90,7 @@ impl Timeline {
         {
             self.basis = Basis::Arrival;
         }
-        if self.newest.is_none_or(|(newest, _)| newest < ticks || newest - ticks > self.ticks(JUMP))
+        if self.newest.is_none_or(|(newest, _)| newest < ticks || newest - ticks > rate.ticks(JUMP))
         {
             self.newest = Some((ticks, at));
         }
@@ -156,47 +153,8 @@ impl Timeline {
     fn read_report(&mut self, clock: Option<SenderClock>, ticks: i64) -> bool {
         let Some(clock) = clock.filter(|clock| self.read != Some(*clock)) else { return false };
         self.read = Some(clock);
-        let reported = near(ticks, clock.time);
-        let wall = signed(clock.wallclock_us);
-        let is_audio =
-            wall < CLOCK_MAX && (self.us(ticks) - self.us(reported)).abs() <= REPORT_AGE_MAX;
-        if is_audio {
-            self.basis = Basis::Report { zero: wall - self.us(reported) };
-        }
-        is_audio
+        let Some(zero) = ClockRate::of(self.kind).wall_at_zero(clock, ticks) else { return false };
+        self.basis = Basis::Report { zero };
+        true
     }
-
-    /// RTP time with its rounds of 32 bits: the round that is nearest to what should have come by
-    /// now.
-    fn extend(&self, time: RtpTime, at: i64) -> i64 {
-        let Some((ticks, then)) = self.newest else { return i64::from(time.0) };
-        let expected = ticks + self.ticks((at - then).max(0));
-        // Implausible clocks are reset.
-        if expected.abs() > CLOCK_MAX { i64::from(time.0) } else { near(expected, time) }
-    }
-
-    const fn hz(&self) -> i64 {
-        match self.kind {
-            MediaKind::Audio => 48_000,
-            MediaKind::Video => 90_000,
-        }
-    }
-
-    /// Microseconds in ticks of RTP time.
-    fn ticks(&self, us: i64) -> i64 {
-        let ticks = i128::from(us) * i128::from(self.hz()) / 1_000_000;
-        i64::try_from(ticks).unwrap_or(0)
-    }
-
-    /// Extended RTP time in microseconds.
-    fn us(&self, ticks: i64) -> i64 {
-        let us = i128::from(ticks) * 1_000_000 / i128::from(self.hz());
-        i64::try_from(us).map_or(CLOCK_MAX, |us| us.clamp(-CLOCK_MAX, CLOCK_MAX))
-    }
-}
-
-/// The extended time nearest to `ticks` whose low 32 bits are `time`.
-fn near(ticks: i64, time: RtpTime) -> i64 {
-    let low = u32::try_from(ticks.rem_euclid(1 << 32)).unwrap_or(0);
-    ticks + i64::from(time.distance_from(RtpTime(low)))
 }

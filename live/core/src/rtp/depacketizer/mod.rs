@@ -123,7 +123,8 @@ impl FrameAssembler {
         if self.time != Some(packet.time) {
             if self.state == State::Whole {
                 // Not every sender marks the last packet.
-                self.end(out);
+                let age = self.time.map_or(0, |time| packet.time.distance_from(time));
+                self.end(age.max(0).unsigned_abs(), out);
             }
             (self.time, self.len) = (Some(packet.time), 0);
         }
@@ -144,13 +145,13 @@ impl FrameAssembler {
             self.state = State::Corrupt;
         }
         if packet.marker {
-            self.end(out);
+            self.end(0, out);
         }
     }
 
-    fn end(&mut self, out: &mut Vec<DepacketizedFrame>) {
+    fn end(&mut self, age: u32, out: &mut Vec<DepacketizedFrame>) {
         if self.state == State::Whole {
-            out.extend(self.coding.end());
+            out.extend(self.coding.end().map(|frame| DepacketizedFrame { age, ..frame }));
             self.state = State::Between;
         }
         self.time = None;

@@ -3,6 +3,7 @@
 mod layers;
 mod order;
 mod sync;
+mod timestamps;
 
 use bytes::Bytes;
 use proto::{
