@@ -66,13 +66,20 @@ pub fn transport_stream(data: &[u8]) {
                 demuxer.handle_loss();
                 return Ok(());
             }
-            demuxer.finish()
+            if round == 0 { demuxer.end_segment() } else { demuxer.finish() }
         });
         let demuxed: Vec<_> = std::iter::from_fn(|| demuxer.poll()).collect();
         (demuxed, result, demuxer.take_losses(), demuxer.dropped_track())
     };
     let outcome = read(4_096);
     assert_eq!(outcome, read(97), "the outcome depends on how the bytes came");
+
+    // Ingest reads the parameter sets once more.
+    let now = proto::time::Instant(0);
+    let mut cache = live_core::gop_cache::GopCache::new(now, std::time::Duration::ZERO);
+    for unit in outcome.0.iter().cloned().filter_map(live_core::media::Demuxed::into_unit) {
+        cache.push(now, unit);
+    }
 
     // Video that is announced begins with its configuration and a key frame.
     let mut is_configured = false;
@@ -180,6 +187,7 @@ fn check(unit: &Unit) {
         }
         Unit::Video(config) => {
             assert!(config.width <= 20_000 && config.height <= 20_000, "{config:?}");
+            assert!(config.display_size().0 <= 4 * config.width + 2, "{config:?}");
         }
         Unit::Data(values) => assert!(amf::read_all(values).is_ok(), "players cannot read it"),
     }

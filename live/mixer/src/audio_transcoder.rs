@@ -1,4 +1,4 @@
-//! Audio transcoder (`stoa-mixer opus`): AAC to Opus, for WebRTC viewers.
+//! Audio transcoder (`stoa-mixer opus`): AAC or surround Opus to stereo Opus, for WebRTC viewers.
 //!
 //! Reads [`Unit`]s from standard input and writes [`FromMixer::Opus`], on the stream's own
 //! timeline.
@@ -8,7 +8,7 @@ use std::{
     io::{Read, Write},
 };
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use bytes::BytesMut;
 use ffmpeg_next::{Dictionary, Packet, codec, decoder, frame::Audio as Block};
 use live_core::{
@@ -19,7 +19,7 @@ use live_core::{
 };
 use proto::media::MediaKind;
 
-use crate::resample::Resampler;
+use crate::{opus_decoder::StereoDecoder, resample::Resampler};
 
 /// How much is read at once.
 const READ_BYTES: usize = 64 * 1024;
@@ -66,10 +66,7 @@ pub(crate) fn run(mut from: impl Read, mut to: impl Write) -> anyhow::Result<()>
 
 /// Transcodes one stream's audio.
 struct AudioTranscoder {
-    record: bytes::Bytes,
-    decoder: decoder::Audio,
-    decoded: Block,
-    resampler: Resampler,
+    decoder: SourceDecoder,
     encoder: opus::Encoder,
     /// Where the first waiting sample lies on the timeline.
     first: u64,
@@ -78,38 +75,29 @@ struct AudioTranscoder {
 
 impl AudioTranscoder {
     fn open(config: &AudioConfig) -> anyhow::Result<Self> {
-        if config.codec != AudioCodec::Aac {
-            bail!("only AAC can be transcoded");
-        }
-        let decoder = codec::Context::new().decoder().open_as_with("aac", Dictionary::new())?;
+        let decoder = match config.codec {
+            AudioCodec::Aac => SourceDecoder::Aac(AacDecoder::open(config)?),
+            AudioCodec::Opus => SourceDecoder::Opus(StereoDecoder::open(&config.record)?),
+        };
         let mut encoder =
             opus::Encoder::new(RATE_HZ, opus::Channels::Stereo, opus::Application::Audio)?;
         encoder.set_bitrate(opus::Bitrate::Bits(OPUS_RATE))?;
-        Ok(Self {
-            record: config.record.clone(),
-            decoder: decoder.audio()?,
-            decoded: Block::empty(),
-            resampler: Resampler::default(),
-            encoder,
-            first: 0,
-            waiting: VecDeque::new(),
-        })
+        Ok(Self { decoder, encoder, first: 0, waiting: VecDeque::new() })
     }
 
     /// Takes a frame, and appends what makes whole packets. One that cannot be decoded is left out.
     fn take(&mut self, frame: &Frame, out: &mut Vec<u8>) -> anyhow::Result<()> {
-        // The decoder learns how the stream is coded from the header of each frame.
-        let head =
-            aac::adts(&self.record, frame.data.len()).context("unsupported AAC configuration")?;
-        let packet = Packet::copy(&[&head[..], &frame.data].concat());
-        if let Err(error) = self.decoder.send_packet(&packet) {
-            tracing::debug!(%error, "corrupt audio frame");
+        let mut decoded = Vec::new();
+        match &mut self.decoder {
+            SourceDecoder::Aac(decoder) => decoder.decode(&frame.data, &mut decoded)?,
+            SourceDecoder::Opus(decoder) => decoder.decode(&frame.data, &mut decoded),
+        }
+        if decoded.is_empty() {
             return Ok(());
         }
+
         self.place(frame.pts.as_ticks(RATE_HZ));
-        while self.decoder.receive_frame(&mut self.decoded).is_ok() {
-            self.resampler.run(&self.decoded, &mut self.waiting)?;
-        }
+        self.waiting.extend(decoded);
         while self.waiting.len() >= OPUS_SAMPLES {
             let samples: Vec<Sample> = self.waiting.drain(..OPUS_SAMPLES).collect();
             let data = self.encoder.encode_vec_float(samples.as_flattened(), OPUS_BYTES_MAX)?;
@@ -129,5 +117,44 @@ impl AudioTranscoder {
             self.waiting.clear();
             self.first = at;
         }
+    }
+}
+
+/// Decodes the stream's own audio into two channels at 48 kHz.
+enum SourceDecoder {
+    Aac(AacDecoder),
+    Opus(StereoDecoder),
+}
+
+struct AacDecoder {
+    record: bytes::Bytes,
+    decoder: decoder::Audio,
+    decoded: Block,
+    resampler: Resampler,
+}
+
+impl AacDecoder {
+    fn open(config: &AudioConfig) -> anyhow::Result<Self> {
+        let decoder = codec::Context::new().decoder().open_as_with("aac", Dictionary::new())?;
+        Ok(Self {
+            record: config.record.clone(),
+            decoder: decoder.audio()?,
+            decoded: Block::empty(),
+            resampler: Resampler::default(),
+        })
+    }
+
+    /// Appends the samples of a frame; none if it is damaged.
+    fn decode(&mut self, frame: &[u8], out: &mut Vec<Sample>) -> anyhow::Result<()> {
+        // The decoder learns how the stream is coded from the header of each frame.
+        let head = aac::adts(&self.record, frame.len()).context("unsupported AAC configuration")?;
+        if let Err(error) = self.decoder.send_packet(&Packet::copy(&[&head[..], frame].concat())) {
+            tracing::debug!(%error, "corrupt audio frame");
+            return Ok(());
+        }
+        while self.decoder.receive_frame(&mut self.decoded).is_ok() {
+            self.resampler.run(&self.decoded, out)?;
+        }
+        Ok(())
     }
 }

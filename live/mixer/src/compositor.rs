@@ -15,6 +15,7 @@ use live_core::mix::{Area, Crop, Mask, Scene, Surface, Tile, VideoFrame, even};
 use proto::egress::{Canvas, Colour};
 
 use crate::{
+    appearance::{Colours, display_size},
     decode::view,
     image::Images,
     overlays::{Overlays, WHITE},
@@ -186,11 +187,12 @@ impl TileState {
         ground: &VideoFrame,
         sheet: &mut OutputFrame,
     ) {
-        let cut = Crop::new((frame.width(), frame.height()), &tile.area, tile.fit);
+        let cut = Crop::new(display_size(frame), &tile.area, tile.fit);
         if cut.area != tile.area {
             sheet.copy(&ground.view(), (tile.area.x, tile.area.y), &tile.area);
         }
-        let as_it_is = (cut.width, cut.height) == (frame.width(), frame.height());
+        let as_it_is = (cut.width, cut.height) == (frame.width(), frame.height())
+            && !Colours::after_scaling(frame).needs_conversion();
         if let Some(view) = view(frame).filter(|_| as_it_is) {
             sheet.copy(&view, (cut.x, cut.y), &cut.area);
         } else {
@@ -228,7 +230,7 @@ fn paint_name(fonts: &Fonts, tile: &Tile, sheet: &mut OutputFrame) {
     sheet.draw_mask(&text, (at.x, at.y), WHITE);
 }
 
-/// Brings frames of one size and format to another size, in the canvas's format.
+/// Brings frames of one size and format to another size, in the canvas's format and colours.
 struct Scaler {
     context: Context,
     out: Decoded,
@@ -257,6 +259,7 @@ impl Scaler {
         let Some(scaler) = kept else { return Err(Error::Bug) };
         if scaler.number != Some(number) {
             scaler.context.run(frame, &mut scaler.out)?;
+            Colours::after_scaling(frame).convert_to_bt601(&mut scaler.out);
             scaler.number = Some(number);
         }
         Ok(&scaler.out)

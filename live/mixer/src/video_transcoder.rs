@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context as _;
 use bytes::BytesMut;
 use ffmpeg_next::{
-    Dictionary, Packet, codec, color, decoder,
+    Dictionary, Packet, codec, decoder,
     frame::Video as RawFrame,
     software::scaling::{Context, Flags},
     threading,
@@ -25,6 +25,7 @@ use live_core::{
 use proto::{egress::VideoSpec, media::MediaKind, unit::Bitrate};
 
 use crate::{
+    appearance::{Colours, display_size},
     encode::{self, Job, VideoEncoder},
     pipe::NodeSender,
 };
@@ -243,18 +244,30 @@ fn hevc_sets(record: &[u8]) -> Option<Vec<Vec<u8>>> {
     Some(sets)
 }
 
-/// The matrix of a frame's colours. Scaling keeps it, so the output must name the same one.
-fn colour_space(frame: &RawFrame) -> color::Space {
-    match frame.color_space() {
-        space @ (color::Space::BT709 | color::Space::BT2020NCL) => space,
-        _ => color::Space::SMPTE170M,
+/// All of a decoded frame that its scaler and its encoder depend on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct FrameFormat {
+    pixels: Pixel,
+    size: (u32, u32),
+    /// Browsers show the pixels of WebRTC as squares, whatever the stream says.
+    display_size: (u32, u32),
+    colours: Colours,
+}
+
+impl FrameFormat {
+    fn of(frame: &RawFrame) -> Self {
+        Self {
+            pixels: frame.format(),
+            size: (frame.width(), frame.height()),
+            display_size: display_size(frame),
+            colours: Colours::after_scaling(frame),
+        }
     }
 }
 
 /// Where frames are scaled to, and encoded.
 struct Canvas {
-    /// What it is for: format, width and height.
-    from: (Pixel, u32, u32),
+    from: FrameFormat,
     scaler: Context,
     encoder: VideoEncoder,
     keyframe_at: Time,
@@ -264,7 +277,8 @@ struct Canvas {
 
 impl Canvas {
     fn open(frame: &RawFrame, fps: u8, out: &NodeSender) -> anyhow::Result<Self> {
-        let (format, width, height) = (frame.format(), frame.width(), frame.height());
+        let from = FrameFormat::of(frame);
+        let (width, height) = from.display_size;
         let longest = width.max(height).max(SIDE_MAX);
         let side = |pixels: u32| {
             let pixels = u64::from(pixels) * u64::from(SIDE_MAX) / u64::from(longest);
@@ -282,14 +296,14 @@ impl Canvas {
         };
         let size = (to_width.into(), to_height.into());
         let (to, flags) = (Pixel::YUV420P, Flags::BILINEAR);
-        let scaler = Context::get(format, width, height, to, size.0, size.1, flags)?;
-        let encoder = VideoEncoder::start_in(colour_space(frame), &spec, out.clone())?;
-        let from = (format, width, height);
+        let scaler =
+            Context::get(from.pixels, from.size.0, from.size.1, to, size.0, size.1, flags)?;
+        let encoder = VideoEncoder::start_in(from.colours, &spec, out.clone())?;
         Ok(Self { from, scaler, encoder, keyframe_at: Time(0), last: None })
     }
 
     fn is_for(&self, frame: &RawFrame) -> bool {
-        self.from == (frame.format(), frame.width(), frame.height())
+        self.from == FrameFormat::of(frame)
     }
 
     /// Has a frame encoded; one that comes too soon after the last, or while the processor is late,

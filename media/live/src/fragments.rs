@@ -120,7 +120,7 @@ fn describe(tracks: &Tracks) -> media_inspect::Tracks {
         container: "mov".into(),
         video: tracks.video.as_ref().map(|video| VideoStream {
             codec: video.codec.name().into(),
-            width: video.width,
+            width: video.display_size().0,
             height: video.height,
             ..VideoStream::default()
         }),

@@ -308,3 +308,18 @@ extended("in a cluster, the origin transcodes the audio, and each node with WHEP
   const counts = (mode) => cluster.all.map((node) => mixers(mode, node).length);
   assert.deepEqual({ audio: counts("aac"), video: counts("pictures") }, { audio: [1, 0, 0], video: [0, 1, 0] });
 });
+
+extended("wide pixels become square ones for WHEP, also without B-frames", shared, async ({ room, later }) => {
+  await noMixers("pictures");
+  later(send(rtmp(room), { size: "180x144", more: ["-aspect", "16:9"] }));
+  await isLive(shared.node, room);
+  const viewer = later(await watch(room));
+  await framesGrow(viewer);
+
+  const size = await viewer.page.evaluate(async () => {
+    const { frameWidth, frameHeight } = [...(await window.peer.getStats()).values()].find((report) => report.frameWidth);
+    return [frameWidth, frameHeight];
+  });
+  assert.deepEqual(size, [256, 144]);
+  await leave(viewer);
+});

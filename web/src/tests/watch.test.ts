@@ -6,6 +6,7 @@ import { readAnswer } from "../watch/availability";
 import { delayText, droppedText, pictureText } from "../watch/stats";
 import { behindText } from "../watch/past";
 import { attempts, parsePlace, recordedUrl, signed, streamUrl, watchLink, WAYS, waysToTry } from "../watch/place";
+import { withStereo } from "../watch/ways/whep";
 
 const SIGNATURE = "txSecret=0a1b&txTime=69E1A2B3";
 
@@ -72,4 +73,10 @@ test("the server is asked to transcode for WebRTC only by choice, or when nothin
   assert.deepEqual(urls(""), ["/whep/live/a?transcode=false", "/live/a.flv", "/live/a.m3u8", "/whep/live/a"]);
   assert.equal(urls(`?${SIGNATURE}`)[0], `/whep/live/a?${SIGNATURE}&transcode=false`);
   assert.deepEqual(urls("?way=whep"), ["/whep/live/a"]);
+});
+
+test("the offer of WHEP asks for stereo, once and only of Opus", () => {
+  const offer = (opus: string) => `a=rtpmap:63 red/48000/2\r\na=fmtp:63 111/111\r\na=rtpmap:111 opus/48000/2\r\na=fmtp:111 ${opus}\r\n`;
+  assert.equal(withStereo(offer("minptime=10")), offer("stereo=1;minptime=10"));
+  assert.equal(withStereo(offer("minptime=10;stereo=1")), offer("minptime=10;stereo=1"));
 });

@@ -4,7 +4,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::media::{AudioCodec, AudioConfig, Unit, VideoCodec, VideoConfig};
+use crate::{
+    aspect::PixelAspect,
+    media::{AudioCodec, AudioConfig, Unit, VideoCodec, VideoConfig},
+    mp4::Tracks,
+};
 
 /// The end of an AudioSpecificConfig that says what its absence says too: there is no SBR (ISO/IEC
 /// 14496-3 1.6.2.1). FFmpeg writes it into FLV, and ADTS has no room for it.
@@ -19,7 +23,7 @@ pub struct Format {
     pub audio: Option<AudioFormat>,
 }
 
-/// The codec and size of video.
+/// The codec, size and shape of video.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct VideoFormat {
     /// The codec.
@@ -28,6 +32,10 @@ pub struct VideoFormat {
     pub width: u32,
     /// Pixels; 0 if not known.
     pub height: u32,
+    /// The shape of a pixel. Stored reports have no room for it, so a node that takes a slate over
+    /// shows it in square pixels.
+    #[serde(skip)]
+    pub pixel_aspect: PixelAspect,
 }
 
 /// The codec, rate and channels of audio.
@@ -64,6 +72,7 @@ impl Configs {
             codec: config.codec,
             width: config.width,
             height: config.height,
+            pixel_aspect: PixelAspect::of(config),
         });
         let audio = self.audio.as_ref().map(|config| AudioFormat {
             codec: config.codec,
@@ -86,6 +95,12 @@ impl Configs {
         if self.audio.as_deref().map(meaning) == other.audio.as_deref().map(meaning) {
             self.audio.clone_from(&other.audio);
         }
+    }
+
+    /// Whether outputs need no new file and no discontinuity for a source that is coded as `next`.
+    pub(super) fn can_go_on_with(&self, next: &Self) -> bool {
+        let tracks = |Self { video, audio }| Tracks { video, audio };
+        tracks(self.clone()).can_go_on_with(&tracks(next.clone()))
     }
 
     pub(super) fn units(&self) -> impl Iterator<Item = Unit> + use<> {

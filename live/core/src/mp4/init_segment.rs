@@ -4,20 +4,25 @@ use std::{num::NonZeroU32, time::Duration};
 
 use bytes::Bytes;
 use shiguredo_mp4::{
-    Decode, Either, Encode, FixedPointNumber, LanguageCode, Mp4FileTime, SampleFlags, Uint,
+    BoxSize, BoxType, Decode, Either, Encode, FixedPointNumber, LanguageCode, Mp4FileTime,
+    SampleFlags, Uint,
     bitstream::vp8::{Vp8SampleEntryConfig, build_vp08_box},
     boxes::{
         AudioSampleEntryFields, Av01Box, Avc1Box, Brand, DinfBox, DopsBox, EsdsBox, FtypBox,
         HdlrBox, Hvc1Box, MdhdBox, MdiaBox, MediaHeader, MehdBox, MinfBox, MoovBox, Mp4aBox,
         MvexBox, MvhdBox, OpusBox, SampleEntry, SmhdBox, StblBox, StcoBox, StscBox, StsdBox,
-        StszBox, SttsBox, TkhdBox, TrakBox, TrexBox, VisualSampleEntryFields, VmhdBox, Vp09Box,
+        StszBox, SttsBox, TkhdBox, TrakBox, TrexBox, UnknownBox, VisualSampleEntryFields, VmhdBox,
+        Vp09Box,
     },
     codec_string,
     descriptors::{DecoderConfigDescriptor, DecoderSpecificInfo, EsDescriptor, SlConfigDescriptor},
 };
 
 use super::{AUDIO_TRACK, Mp4Error, Tracks, VIDEO_HZ, VIDEO_TRACK, audio_timing::clock_hz, read};
-use crate::media::{AudioCodec, AudioConfig, VideoCodec, VideoConfig};
+use crate::{
+    aspect::PixelAspect,
+    media::{AudioCodec, AudioConfig, VideoCodec, VideoConfig},
+};
 
 /// Length of the number that says how long a file is, in bytes.
 pub const DURATION_BYTES: usize = 4;
@@ -50,10 +55,11 @@ impl Tracks {
         if let Some(video) = &self.video {
             let entry = video_entry(video).ok_or(Mp4Error::Video)?;
             codecs.push(codec_string::from_sample_entry(&entry).map_err(|_| Mp4Error::Video)?);
+            let (width, height) = video.display_size();
             let tkhd = TkhdBox {
                 volume: TkhdBox::DEFAULT_VIDEO_VOLUME,
-                width: FixedPointNumber::new(i16::try_from(video.width).unwrap_or(i16::MAX), 0),
-                height: FixedPointNumber::new(i16::try_from(video.height).unwrap_or(i16::MAX), 0),
+                width: FixedPointNumber::new(i16::try_from(width).unwrap_or(i16::MAX), 0),
+                height: FixedPointNumber::new(i16::try_from(height).unwrap_or(i16::MAX), 0),
                 ..track_header(VIDEO_TRACK, made)
             };
             let media = MediaHeader::Vmhd(VmhdBox::default());
@@ -177,6 +183,15 @@ fn boxed<B: Decode>(name: [u8; 4], record: &[u8]) -> Option<B> {
     B::decode(&bytes).ok().map(|(decoded, _)| decoded)
 }
 
+/// The box `pasp` (ISO/IEC 14496-12 12.1.4), for players that do not look into the video for the
+/// shape of its pixels. `None`: they are square.
+fn pixel_aspect_box(config: &VideoConfig) -> Option<UnknownBox> {
+    let aspect = Some(PixelAspect::of(config)).filter(|aspect| *aspect != PixelAspect::SQUARE)?;
+    let (width, height) = aspect.ratio();
+    let payload = [width, height].map(|side| u32::from(side).to_be_bytes()).concat();
+    Some(UnknownBox { box_type: BoxType::Normal(*b"pasp"), box_size: BoxSize::U32(16), payload })
+}
+
 fn video_entry(config: &VideoConfig) -> Option<SampleEntry> {
     let visual = VisualSampleEntryFields {
         data_reference_index: VisualSampleEntryFields::DEFAULT_DATA_REFERENCE_INDEX,
@@ -188,7 +203,8 @@ fn video_entry(config: &VideoConfig) -> Option<SampleEntry> {
         compressorname: VisualSampleEntryFields::NULL_COMPRESSORNAME,
         depth: VisualSampleEntryFields::DEFAULT_DEPTH,
     };
-    let (record, unknown_boxes) = (&config.record, Vec::new());
+    let record = &config.record;
+    let unknown_boxes = pixel_aspect_box(config).into_iter().collect();
     Some(match config.codec {
         VideoCodec::H264 => {
             let mut avcc_box: shiguredo_mp4::boxes::AvccBox = boxed(*b"avcC", record)?;

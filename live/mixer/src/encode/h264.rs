@@ -2,10 +2,12 @@
 
 use anyhow::Context as _;
 use ffmpeg_next::{
-    Dictionary, Packet, Rational, codec, color, encoder, frame::Video as RawFrame, picture::Type,
+    Dictionary, Packet, Rational, codec, encoder, frame::Video as RawFrame, picture::Type,
     util::format::Pixel,
 };
 use proto::egress::{Encoder, VideoSpec};
+
+use crate::appearance::Colours;
 
 /// An open encoder.
 pub(super) enum H264 {
@@ -16,9 +18,9 @@ pub(super) enum H264 {
 
 impl H264 {
     /// Opens the encoder that the spec names. OpenH264 always signals BT.601.
-    pub(super) fn open(spec: &VideoSpec, space: color::Space) -> anyhow::Result<Self> {
+    pub(super) fn open(spec: &VideoSpec, colours: Colours) -> anyhow::Result<Self> {
         match spec.encoder {
-            Encoder::X264 => x264(spec, space).map(Self::X264),
+            Encoder::X264 => x264(spec, colours).map(Self::X264),
             #[cfg(feature = "openh264")]
             Encoder::OpenH264 => free::open(spec).map(Box::new).map(Self::OpenH264),
             #[cfg(not(feature = "openh264"))]
@@ -52,7 +54,7 @@ impl H264 {
 
 /// x264 for live: no frame waits for another, one slice (several stutter in browsers), a key frame
 /// only where it is asked for, and a buffer of one second that keeps the rate even.
-fn x264(spec: &VideoSpec, space: color::Space) -> anyhow::Result<encoder::Video> {
+fn x264(spec: &VideoSpec, colours: Colours) -> anyhow::Result<encoder::Video> {
     let codec = encoder::find_by_name("libx264").context("FFmpeg has no x264 encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(spec.width.into());
@@ -61,8 +63,10 @@ fn x264(spec: &VideoSpec, space: color::Space) -> anyhow::Result<encoder::Video>
     video.set_time_base(Rational(1, spec.fps.max(1).into()));
     video.set_frame_rate(Some(Rational(spec.fps.max(1).into(), 1)));
     video.set_max_b_frames(0);
-    video.set_colorspace(space);
-    video.set_color_range(color::Range::MPEG);
+    video.set_colorspace(colours.matrix);
+    video.set_color_range(colours.range);
+    video.set_color_primaries(colours.primaries);
+    video.set_color_transfer_characteristic(colours.transfer);
     let rate = spec.bitrate.as_bps().to_string();
     let options = [
         ("preset", "superfast"),

@@ -12,7 +12,10 @@ use ffmpeg_next::{
 };
 use live_core::worker_protocol::FromMixer;
 
-use crate::pipe::NodeSender;
+use crate::{
+    appearance::{Colours, display_size},
+    pipe::NodeSender,
+};
 
 /// Encodes a frame and hands it over, on a thread of its own: the stream does not wait for it.
 pub(crate) fn send(image: RawFrame, out: NodeSender) {
@@ -24,17 +27,24 @@ pub(crate) fn send(image: RawFrame, out: NodeSender) {
 
 /// A frame as JPEG.
 pub(crate) fn jpeg(image: &RawFrame) -> anyhow::Result<Bytes> {
-    let (width, height) = (image.width(), image.height());
-    // Streams use limited range, JPEG full range.
-    let mut full = RawFrame::empty();
-    let (from, to) = (image.format(), Pixel::YUVJ420P);
-    Scaler::get(from, width, height, to, width, height, Flags::FAST_BILINEAR)?
-        .run(image, &mut full)?;
+    // JPEG has square pixels and the matrix of BT.601, in full range.
+    let (width, height) = display_size(image);
+    let scaled = |from: &RawFrame, format: Pixel| -> anyhow::Result<RawFrame> {
+        let mut frame = RawFrame::empty();
+        let flags = Flags::FAST_BILINEAR;
+        Scaler::get(from.format(), from.width(), from.height(), format, width, height, flags)?
+            .run(from, &mut frame)?;
+        Ok(frame)
+    };
+    let mut limited = scaled(image, Pixel::YUV420P)?;
+    Colours::after_scaling(image).convert_to_bt601(&mut limited);
+    let mut full = scaled(&limited, Pixel::YUVJ420P)?;
+
     let codec = encoder::find(codec::Id::MJPEG).context("FFmpeg has no JPEG encoder")?;
     let mut video = codec::Context::new_with_codec(codec).encoder().video()?;
     video.set_width(width);
     video.set_height(height);
-    video.set_format(to);
+    video.set_format(Pixel::YUVJ420P);
     video.set_time_base(Rational(1, 1));
     // From 2, the best, to 31.
     let mut encoder = video.open_with(Dictionary::from_iter([("qmin", "3"), ("qmax", "5")]))?;

@@ -11,7 +11,6 @@ use std::{
 
 use anyhow::anyhow;
 use bytes::BytesMut;
-use ffmpeg_next::color;
 use live_core::{
     h264,
     media::{Frame, Time, Unit, VideoConfig},
@@ -20,7 +19,7 @@ use live_core::{
 use proto::{egress::VideoSpec, media::MediaKind};
 
 use super::h264::H264;
-use crate::{compositor::OutputFrame, pipe::NodeSender};
+use crate::{appearance::Colours, compositor::OutputFrame, pipe::NodeSender};
 
 /// Number of output buffers: one is encoded while the next is painted. When both are in use, the
 /// processor is late and a frame is left out.
@@ -51,16 +50,16 @@ impl VideoEncoder {
     /// Opens the encoder.
     pub(crate) fn start(spec: &VideoSpec, out: NodeSender) -> anyhow::Result<Self> {
         // What cameras send is passed on as it is: say so, or large frames are taken for BT.709.
-        Self::start_in(color::Space::SMPTE170M, spec, out)
+        Self::start_in(Colours::BT601, spec, out)
     }
 
-    /// Opens the encoder for frames with this colour matrix.
+    /// Opens the encoder for frames in these colours.
     pub(crate) fn start_in(
-        space: color::Space,
+        colours: Colours,
         spec: &VideoSpec,
         out: NodeSender,
     ) -> anyhow::Result<Self> {
-        let encoder = H264::open(spec, space)?;
+        let encoder = H264::open(spec, colours)?;
         let (jobs, to_do) = mpsc::sync_channel(OUTPUT_FRAMES);
         let (done, free) = mpsc::sync_channel(OUTPUT_FRAMES);
         for _ in 0..OUTPUT_FRAMES {

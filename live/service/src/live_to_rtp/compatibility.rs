@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use live_core::{
-    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
+    aspect::PixelAspect,
+    h264,
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig},
     rtp::Packetizer,
 };
 use proto::{
@@ -38,6 +40,7 @@ impl State {
             }
             VideoFitness::Absent | VideoFitness::Unknown => Self::Starting,
             VideoFitness::Fit => Self::Live { video: true, audio: has_audio },
+            VideoFitness::Unusual => Self::Unsupported(IngressFault::Codec),
             VideoFitness::Unfit(fault) => Self::Unsupported(fault),
         }
     }
@@ -50,7 +53,27 @@ pub(super) enum VideoFitness {
     Unknown,
     /// So far: B-frames may still come.
     Fit,
+    /// It can be sent, but browsers distort it or may not decode it. It is transcoded if that is
+    /// possible.
+    Unusual,
     Unfit(IngressFault),
+}
+
+impl VideoFitness {
+    pub(super) const fn wants_transcoding(self) -> bool {
+        matches!(self, Self::Unusual | Self::Unfit(_))
+    }
+}
+
+/// Browsers show the pixels of WebRTC as squares, and negotiate no profile beyond 4:2:0 in 8 bits.
+fn is_unusual(config: &VideoConfig) -> bool {
+    if config.codec != VideoCodec::H264 {
+        return false;
+    }
+    let sets = h264::Config::read(&config.record);
+    let sps = sets.and_then(|sets| h264::Sps::read(sets.sps.first()?));
+    let is_deep = sps.is_some_and(|sps| sps.chroma > 1 || sps.luma_bits > 8);
+    is_deep || PixelAspect::of(config) != PixelAspect::SQUARE
 }
 
 /// What is known of a stream's video since its configuration last changed.
@@ -62,6 +85,7 @@ pub(super) struct VideoProbe {
     frames_seen: u32,
     latest: Time,
     is_reordered: bool,
+    is_unusual: bool,
 }
 
 impl VideoProbe {
@@ -73,8 +97,9 @@ impl VideoProbe {
         let mut packetizer = Packetizer::new(MediaKind::Video);
         packetizer.push(&Unit::Video(Arc::clone(config)), &mut Vec::new());
 
+        let is_unusual = is_unusual(config);
         let config = Some(Arc::clone(config));
-        *self = Self { config, codec: packetizer.codec(), ..Self::default() };
+        *self = Self { config, codec: packetizer.codec(), is_unusual, ..Self::default() };
         true
     }
 
@@ -82,6 +107,10 @@ impl VideoProbe {
         self.is_reordered |= frame.pts < self.latest;
         self.latest = self.latest.max(frame.pts);
         self.frames_seen = self.frames_seen.saturating_add(1);
+    }
+
+    pub(super) const fn is_unusual(&self) -> bool {
+        self.is_unusual
     }
 
     pub(super) const fn config(&self) -> Option<&Arc<VideoConfig>> {
@@ -99,6 +128,7 @@ impl VideoProbe {
             (Some(_), None) => VideoFitness::Unfit(IngressFault::Codec),
             _ if self.is_reordered => VideoFitness::Unfit(IngressFault::Reordered),
             _ if self.frames_seen < PROBE_FRAMES => VideoFitness::Unknown,
+            _ if self.is_unusual => VideoFitness::Unusual,
             _ => VideoFitness::Fit,
         }
     }
@@ -114,14 +144,14 @@ pub(super) struct AudioProbe {
 }
 
 impl AudioProbe {
-    /// Whether the stream's own audio can be sent.
+    /// Whether the stream's own audio can be sent: WebRTC carries Opus of up to two channels.
     pub(super) fn is_opus(&self) -> bool {
-        self.config.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus)
+        self.config.as_ref().is_some_and(|it| it.codec == AudioCodec::Opus && it.channels <= 2)
     }
 
     /// How the stream's own audio is coded, if it cannot be sent.
-    pub(super) fn aac(&self) -> Option<Arc<AudioConfig>> {
-        self.config.clone().filter(|config| config.codec == AudioCodec::Aac)
+    pub(super) fn unsendable(&self) -> Option<Arc<AudioConfig>> {
+        self.config.clone().filter(|_| !self.is_opus())
     }
 
     fn is_sendable(&self) -> bool {

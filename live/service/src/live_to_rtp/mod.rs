@@ -184,9 +184,9 @@ impl RtpSource {
         }
     }
 
-    /// Has AAC transcoded, unless the publisher sends Opus as well.
+    /// Has AAC or surround Opus transcoded, unless the publisher sends Opus as well.
     fn supervise_opus(&mut self, has_rendition: bool) {
-        let Some(config) = self.audio.aac() else { return self.opus.stop() };
+        let Some(config) = self.audio.unsendable() else { return self.opus.stop() };
         if has_rendition {
             self.audio.has_opus = true;
             self.opus_from = Instant::now() + OPUS_ENDED_AFTER;
@@ -223,7 +223,8 @@ impl RtpSource {
         let video = match self.video.probe().fitness() {
             unfit @ VideoFitness::Unfit(_) if self.video.fault().is_some() => unfit,
             _ if self.video.is_transcoded() => VideoFitness::Fit,
-            VideoFitness::Unfit(_) => VideoFitness::Unknown,
+            VideoFitness::Unusual if self.video.fault().is_some() => VideoFitness::Fit,
+            VideoFitness::Unusual | VideoFitness::Unfit(_) => VideoFitness::Unknown,
             other => other,
         };
         State::of(video, &self.audio)
@@ -248,7 +249,8 @@ impl RtpSource {
         let config = self.video.probe().config()?;
         let codec =
             if self.video.is_transcoded() { Codec::H264 } else { self.video.probe().codec()? };
-        Some((codec, config.width, config.height))
+        let (width, height) = config.display_size();
+        Some((codec, width, height))
     }
 
     /// Stamps a packet with its capture time.

@@ -83,7 +83,9 @@ impl VideoRoute {
         if self.is_transcoded() {
             return self.transcode(frame);
         }
-        if matches!(fitness, VideoFitness::Unfit(_)) {
+        let awaits_transcoder = self.probe.is_unusual() && self.fault().is_none();
+        if awaits_transcoder || matches!(fitness, VideoFitness::Unfit(_)) {
+            self.awaits_keyframe |= awaits_transcoder;
             return;
         }
 
@@ -105,7 +107,7 @@ impl VideoRoute {
             self.awaits_keyframe |= self.is_transcoded();
             return self.transcoder.stop();
         }
-        if matches!(self.probe.fitness(), VideoFitness::Unfit(_)) && self.transcoder.is_due() {
+        if self.probe.fitness().wants_transcoding() && self.transcoder.is_due() {
             self.start();
         }
     }
@@ -195,6 +197,30 @@ mod tests {
         let time =
             |unit| if let Unit::Frame(frame) = unit { Some(frame.pts.as_ms()) } else { None };
         out.into_iter().filter_map(time).collect()
+    }
+
+    #[test]
+    fn wide_pixels_wait_for_a_transcoder_and_are_sent_as_they_are_without_one() {
+        // What x264 says of 180x144 pixels that are shown as 16:9.
+        let sps = b"\x67\x64\0\x0b\xac\xd9\x43\x04\xf9\xff\xfc\x01\0\0\xb4\x40\0\0\x03\0\x40\0\0\x0c\x83\xc5\x0a\x65\x80";
+        let config = live_core::h264::video_config(sps, b"\x68\xeb\xe3\xcb\x22\xc0").unwrap();
+        let mut route = VideoRoute::new(TranscoderPool::default());
+        route.on_config(Arc::new(config), &mut Vec::new());
+
+        let mut sent = Vec::new();
+        for number in 0..7 {
+            let pts = Time::from_ms(number * 40);
+            let data = Bytes::from_static(&[9]);
+            let keyframe = number % 5 == 0;
+            let mut out = Vec::new();
+            route.on_frame(
+                Frame { kind: MediaKind::Video, dts: pts, pts, keyframe, data },
+                &mut out,
+            );
+            route.supervise(true);
+            sent.extend((!out.is_empty()).then_some(number));
+        }
+        assert_eq!((sent, route.fault()), (vec![5, 6], Some(TranscoderFault::NoProgram)));
     }
 
     #[test]

@@ -165,10 +165,11 @@ impl FeedTask {
 
     fn tell_state(&mut self) {
         let state = self.packets.state();
-        if matches!(state, State::Live { .. }) {
-            self.report(None);
-        } else if let Some(fault) = self.packets.video_fault() {
+        // Video that is merely unusual is live without its transcoder, but may be shown wrongly.
+        if let Some(fault) = self.packets.video_fault() {
             self.report(Some(fault));
+        } else if matches!(state, State::Live { .. }) {
+            self.report(None);
         }
 
         update(&self.feed.state, state);

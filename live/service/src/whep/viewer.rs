@@ -184,7 +184,7 @@ fn unfit(why: &str) -> NodeError {
 const fn why(fault: IngressFault) -> &'static str {
     match fault {
         IngressFault::Codec => {
-            "the stream's video is neither H.264 nor VP8, and is not transcoded: play it by FLV or HLS"
+            "the stream's video is neither H.264 nor VP8 with square pixels and 8 bits of 4:2:0, and is not transcoded: play it by FLV or HLS"
         }
         IngressFault::Reordered => {
             "the stream has B-frames, which WebRTC does not support, and is not transcoded: switch them off in the encoder, or play it by FLV or HLS"

@@ -160,7 +160,7 @@ fn read_mp4(file: &Bytes, units: &mut Vec<Unit>) -> Result<(), Fault> {
 /// Appends the units of VP8 in an IVF file, as far as it is whole.
 fn read_ivf(
     file: &Bytes,
-    VideoFormat { codec, width, height }: VideoFormat,
+    VideoFormat { codec, width, height, .. }: VideoFormat,
     units: &mut Vec<Unit>,
 ) {
     units.push(Unit::Video(Arc::new(VideoConfig { codec, record: Bytes::new(), width, height })));

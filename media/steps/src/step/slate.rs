@@ -1,6 +1,7 @@
 //! A still or a video, encoded to stand in for a live stream.
 
 use live_core::{
+    aspect::PixelAspect,
     failover::{AudioFormat, Format, VideoFormat},
     media::{AudioCodec, VideoCodec},
 };
@@ -50,12 +51,18 @@ pub fn slate(source: &Source, format: Format) -> Result<Program, Fault> {
 
     if let Some(video) = format.video {
         let size = size_of(video);
+        let shown = Size(video.pixel_aspect.display_width(size.0).max(2), size.1);
+        let (across, down) = video.pixel_aspect.ratio();
         let frames = Chain::of(input, stream.index)
             .turned(source.traits.picture.orientation)
             .then_if(!is_still, format_args!("fps={SLATE_FPS}"));
-        let frames = to_image(&mut command, frames, source, stream, size, false);
-        let frames = Framing::new(size, Fit::Black)
+        let frames = to_image(&mut command, frames, source, stream, shown, false);
+        let frames = Framing::new(shown, Fit::Black)
             .apply(&mut command, frames, Size::of(stream))
+            .then_if(
+                video.pixel_aspect != PixelAspect::SQUARE,
+                format_args!("scale={size},setsar={across}/{down}:max=65535"),
+            )
             .then(ColourSpace::for_video(source, stream).conversion("yuv420p"))
             .then_if(is_still, "loop=loop=-1:size=1")
             .then(format_args!("settb=1/{SLATE_FPS},setpts=N"));

@@ -10,6 +10,12 @@ export function canWhep(): boolean {
   return known?.some(({ mimeType }) => mimeType.toLowerCase() === "video/h264") ?? false;
 }
 
+/** An offer that asks for Opus in stereo (RFC 7587). Chromium decodes it as mono unless its own description does. */
+export function withStereo(sdp: string): string {
+  const type = /^a=rtpmap:(\d+) opus\//im.exec(sdp)?.[1];
+  return sdp.replace(new RegExp(`^a=fmtp:${type} (?!.*\\bstereo=)`, "m"), "$&stereo=1;");
+}
+
 /** Plays what the server sends. */
 export const playWhep: Start = async (video, url, broke) => {
   const peer = new RTCPeerConnection();
@@ -30,7 +36,8 @@ export const playWhep: Start = async (video, url, broke) => {
   };
   addEventListener("pagehide", leave);
   try {
-    await peer.setLocalDescription();
+    const { sdp = "" } = await peer.createOffer();
+    await peer.setLocalDescription({ type: "offer", sdp: withStereo(sdp) });
     const answer = await fetch(url, { method: "POST", headers: { "content-type": SDP }, body: peer.localDescription?.sdp ?? "" });
     if (!answer.ok) throw new Error(`the server answered with HTTP ${answer.status}`);
     const place = answer.headers.get("location");
