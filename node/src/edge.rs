@@ -9,6 +9,7 @@ use live_origin::{
     Hls, StreamRegistry, hls,
     registry::{self, StreamError},
     rtmp::RtmpServer,
+    supervisor::TranscoderPool,
 };
 use live_service::edges::start_playback;
 use platform_http::{Clock, Error};
@@ -38,13 +39,15 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let rtmp_listener = listen(config.rtmp()).await?;
 
     let live = crate::live::settings(&config)?;
-    let registry = StreamRegistry::new(registry::Config { is_edge: true, ..live.streams });
+    let mixer = live_service::worker(&live.worker);
+    let aac_transcoders = TranscoderPool::new(mixer.as_deref(), registry::AAC_TRANSCODERS_MAX);
+    let streams = registry::Config { is_edge: true, aac_transcoders, ..live.streams };
+    let registry = StreamRegistry::new(streams);
     let hls = Hls::new(registry.clone(), hls::Config { always: false, ..live.hls });
 
     let addresses = crate::addresses::for_media(&config);
     let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff: tcp, .. } =
         media::start_shards(&config, &addresses)?;
-    let mixer = live_service::worker(&live.worker);
     let playback = start_playback(&registry, mixer.as_deref(), live.transcoders, &shards, events);
 
     let mut http = config.http_settings();

@@ -11,9 +11,17 @@ const RATES: [u32; 13] = [
     7_350,
 ];
 /// Object types: low complexity, spectral band replication, parametric stereo.
-const LC: u8 = 2;
+pub(crate) const LC: u8 = 2;
 const SBR: u8 = 5;
 const PS: u8 = 29;
+
+/// AAC-LC with two channels at 48 kHz: what Opus is converted to, and what silence is sent as.
+pub const STEREO: AudioConfig = AudioConfig {
+    codec: AudioCodec::Aac,
+    record: Bytes::from_static(&[0x11, 0x90]),
+    rate_hz: 48_000,
+    channels: 2,
+};
 
 /// A parsed AudioSpecificConfig.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,16 +1,16 @@
 //! The audio codecs of RTMP and FLV players.
 
-use crate::media::AudioCodec;
-
-/// The audio codecs that a player supports. Other audio is omitted for it.
+/// The audio that a player gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PlayerAudio {
     /// Every codec.
     #[default]
     Any,
     /// AAC alone, as before Enhanced RTMP v2: FFmpeg up to version 7 probes any other audio codec
-    /// for 90 s before it plays.
+    /// for 90 s before it plays. Other audio is omitted.
     Aac,
+    /// AAC alone, with Opus replaced by its [AAC rendition](crate::gop_cache::GopCache::push_aac).
+    Transcoded,
 }
 
 impl PlayerAudio {
@@ -24,11 +24,5 @@ impl PlayerAudio {
             version.and_then(|version| version.parse().ok()).is_some_and(|v: u32| v < known_from)
         };
         if is_old("Lavf/", 62) || is_old("VLC/", 4) { Self::Aac } else { Self::Any }
-    }
-
-    /// Whether the codec is supported.
-    #[must_use]
-    pub fn has(self, codec: AudioCodec) -> bool {
-        self == Self::Any || codec == AudioCodec::Aac
     }
 }

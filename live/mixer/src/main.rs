@@ -9,7 +9,8 @@
 //! as `stoa-mixer pictures` its video, see [`video_transcoder`]; as `stoa-mixer still` it makes a
 //! JPEG of one key frame; as `stoa-mixer thumb` thumbnails of an uploaded file, see [`thumbnail`];
 //! as `stoa-mixer aac` AAC of a camera's audio, see [`aac_transcoder`]; as `stoa-mixer mp3` the MP3
-//! file of a recording, see [`mp3_transcoder`].
+//! file of a recording, see [`mp3_transcoder`]; as `stoa-mixer opus-to-aac` AAC of a stream's Opus,
+//! see [`opus_to_aac`].
 //!
 //! Before it reads a byte it drops all privileges that it does not need, see [`sandbox`].
 //!
@@ -17,6 +18,7 @@
 //! mixing logic is in `live_core::mix`.
 
 mod aac_transcoder;
+mod appearance;
 mod audio_transcoder;
 mod clock;
 mod compositor;
@@ -25,6 +27,8 @@ mod encode;
 mod g711;
 mod image;
 mod mp3_transcoder;
+mod opus_decoder;
+mod opus_to_aac;
 mod overlays;
 mod pipe;
 mod resample;
@@ -66,6 +70,10 @@ fn main() -> anyhow::Result<()> {
     if mode == "aac" {
         enter_sandbox()?;
         return aac_transcoder::run(io::stdin().lock(), io::stdout().lock());
+    }
+    if mode == "opus-to-aac" {
+        enter_sandbox()?;
+        return opus_to_aac::run(io::stdin().lock(), io::stdout().lock());
     }
     // Files can only be opened before entering the sandbox.
     let fonts = Fonts::open();

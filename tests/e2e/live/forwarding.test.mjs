@@ -11,12 +11,14 @@ import { createServer } from "node:tls";
 
 import { Balancer } from "../../harness/balancer.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
+import { condaProgram } from "../../harness/conda.mjs";
 import { selfSigned } from "../../harness/https.mjs";
 import { LibraryClient } from "../../harness/library.mjs";
 import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { ask, Platform, sendColour } from "./kit/platform.mjs";
+import { faults, probe, push } from "./kit/stream.mjs";
 
 const FORWARDS = { ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true" };
 const shared = stage({ node: { env: FORWARDS } });
@@ -67,6 +69,22 @@ scenario("a target that is set before the stream begins gets it, and keeps it wh
     assert.ok(!bytes.includes(STREAM_KEY), file.name);
   }
 });
+
+for (const [what, more] of [["Opus", ["-c:a", "libopus"]], ["no audio", ["-an"]]]) {
+  extended(`a platform that knows only AAC gets it of a stream with ${what}`, shared, async ({ room, later }) => {
+    const { node } = shared;
+    const { url } = await Platform.at(STREAM_KEY);
+    const received = probe(url, 4, ["-listen", "1"]);
+    await ask(node, "PUT", path(room), { targets: [{ url }] });
+    const program = condaProgram("ffmpeg=9", "ffmpeg");
+    later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`, { size: "160x120", more, program }));
+
+    const { streams, audio } = await received;
+    assert.deepEqual(streams.map(({ codec_name }) => codec_name).sort(), ["aac", "h264"]);
+    assert.ok(audio.length > 40, `${audio.length} frames of audio`);
+    assert.deepEqual(faults(audio, 0.03), []);
+  });
+}
 
 scenario("a list of targets that cannot work is refused with field and cause", shared, async ({ room }) => {
   const { node } = shared;

@@ -43,9 +43,12 @@ scenario("what a browser sends by WHIP is played by HLS and FLV without a fault 
   assert.deepEqual(streams.map((stream) => stream.codec_name).sort(), ["h264", "opus"]);
   assert.deepEqual([faults(video, 0.5), faults(audio, 0.2)], [[], []]);
   assert.ok(video.filter((packet) => packet.flags.startsWith("K")).length >= 2, "a key frame every two seconds");
-  // An old ffmpeg is spared audio that it does not know: it would look for its codec for 90 s.
+  // An old ffmpeg does not know Opus in FLV, and gets AAC.
   for (const address of [`${url}.flv`, `rtmp://127.0.0.1:${shared.node.base + 11}/live/${room}`]) {
-    assert.deepEqual((await probe(address, 1)).streams.map((stream) => stream.codec_name), ["h264"], address);
+    const played = await probe(address, 4);
+    assert.deepEqual(played.streams.map((stream) => stream.codec_name).sort(), ["aac", "h264"], address);
+    assert.ok(played.audio.length > 0, address);
+    assert.deepEqual(faults(played.audio, 0.2), [], address);
   }
   assert.equal((await fetch(sent.place, { method: "DELETE" })).status, 200);
   await until("the live to be over", async () => (await fetch(`${url}.flv`)).status === 410);

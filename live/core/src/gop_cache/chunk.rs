@@ -1,19 +1,27 @@
 //! GOP cache chunks: runs of units, serialised once for each output protocol.
 
-use std::sync::{Arc, OnceLock};
+use std::{
+    borrow::Cow,
+    ops::Range,
+    sync::{Arc, OnceLock},
+};
 
 use bytes::{Bytes, BytesMut};
 use proto::media::MediaKind;
 
 use crate::{
+    aac,
     flv::{self, Context},
-    media::{AudioConfig, Time, Unit, VideoConfig},
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
     player_audio::PlayerAudio,
     rtmp,
 };
 
 /// Most bytes of script data in one chunk: it is incidental to the media.
 const DATA_BYTES_MAX: usize = 64 * 1024;
+/// Most frames of the AAC rendition in one chunk: 40 s. A new transcoder brings a whole GOP at
+/// once.
+const AAC_FRAMES_MAX: usize = 2_048;
 
 type Put = fn(&mut BytesMut, &Unit, Context);
 
@@ -21,20 +29,24 @@ type Put = fn(&mut BytesMut, &Unit, Context);
 #[derive(Debug, Default)]
 struct WireBytes {
     any: OnceLock<Bytes>,
-    /// Without audio that is not AAC, if there is such.
-    aac: OnceLock<Option<Bytes>>,
+    without_opus: OnceLock<Bytes>,
+    transcoded: OnceLock<Bytes>,
 }
 
 /// Consecutive units. Immutable, shared by all viewers.
 #[derive(Debug)]
 pub struct Chunk {
     units: Vec<Unit>,
+    /// The AAC rendition of Opus: each frame with the number of units that came before it.
+    aac: Vec<(usize, Frame)>,
+    has_opus: bool,
     /// The configurations in effect before this chunk, for viewers that start here.
     head: Option<Arc<Self>>,
     /// How frames are coded before the first configuration in it.
     context: Context,
     start: bool,
     is_slate: bool,
+    frames: Range<u64>,
     until: Time,
     bytes: usize,
     flv: WireBytes,
@@ -44,6 +56,7 @@ pub struct Chunk {
 impl Chunk {
     fn new(units: Vec<Unit>, context: Context, head: Option<Arc<Self>>, start: bool) -> Self {
         let (mut until, mut bytes) = (context.at, 0);
+        let mut has_opus = context.audio == AudioCodec::Opus;
         for unit in &units {
             match unit {
                 Unit::Frame(frame) => {
@@ -51,15 +64,47 @@ impl Chunk {
                     bytes += frame.data.len();
                 }
                 Unit::Data(values) => bytes += values.len(),
-                Unit::Video(_) | Unit::Audio(_) => {}
+                Unit::Audio(config) => has_opus |= config.codec == AudioCodec::Opus,
+                Unit::Video(_) => {}
             }
         }
         let (flv, rtmp) = (WireBytes::default(), WireBytes::default());
-        Self { units, head, context, start, is_slate: false, until, bytes, flv, rtmp }
+        let aac = Vec::new();
+        Self {
+            units,
+            aac,
+            has_opus,
+            head,
+            context,
+            start,
+            is_slate: false,
+            frames: 0..0,
+            until,
+            bytes,
+            flv,
+            rtmp,
+        }
+    }
+
+    fn with_aac(self, aac: Vec<(usize, Frame)>) -> Self {
+        let bytes = self.bytes + aac.iter().map(|(_, frame)| frame.data.len()).sum::<usize>();
+        Self { aac, bytes, ..self }
     }
 
     pub(super) fn of_slate(self, is_slate: bool) -> Self {
         Self { is_slate, ..self }
+    }
+
+    /// Numbers its frames, of which the first is the stream's `first`.
+    pub(super) fn numbered_from(self, first: u64) -> Self {
+        let count = self.units.iter().filter(|unit| matches!(unit, Unit::Frame(_))).count();
+        Self { frames: first..first + count as u64, ..self }
+    }
+
+    /// The numbers of its frames, counted from the stream's first. They show what a reader missed.
+    #[must_use]
+    pub const fn frames(&self) -> &Range<u64> {
+        &self.frames
     }
 
     /// What is in it.
@@ -91,36 +136,64 @@ impl Chunk {
         self.is_slate
     }
 
-    fn written<'a>(&'a self, written: &'a WireBytes, audio: PlayerAudio, put: Put) -> &'a Bytes {
-        let any = || written.any.get_or_init(|| self.write(put, PlayerAudio::Any).0);
-        let aac = || {
-            let (bytes, is_all) = self.write(put, PlayerAudio::Aac);
-            (!is_all).then_some(bytes)
-        };
-        match audio {
-            PlayerAudio::Any => any(),
-            PlayerAudio::Aac => written.aac.get_or_init(aac).as_ref().unwrap_or_else(any),
-        }
+    /// Whether its audio is Opus, which not every player knows.
+    #[must_use]
+    pub const fn has_opus(&self) -> bool {
+        self.has_opus
     }
 
-    /// The bytes, and whether nothing was left out.
-    fn write(&self, put: Put, audio: PlayerAudio) -> (Bytes, bool) {
-        let mut out = BytesMut::with_capacity(self.bytes + 64 * self.units.len());
-        let (mut context, mut is_all) = (self.context, true);
-        for unit in &self.units {
+    /// What is in it for a player that gets this audio.
+    #[must_use]
+    pub fn units_for(&self, audio: PlayerAudio) -> Cow<'_, [Unit]> {
+        if audio == PlayerAudio::Any || !self.has_opus {
+            return Cow::Borrowed(&self.units);
+        }
+        let is_transcoded = audio == PlayerAudio::Transcoded;
+        let mut rendition = self.aac.iter().filter(|_| is_transcoded).peekable();
+        let mut units = Vec::with_capacity(self.units.len());
+        let mut context = self.context;
+        for (index, unit) in self.units.iter().enumerate() {
+            while let Some((_, frame)) = rendition.next_if(|(before, _)| *before <= index) {
+                units.push(Unit::Frame(frame.clone()));
+            }
+
             context = context.after(unit);
-            let is_audio = match unit {
-                Unit::Audio(_) => true,
-                Unit::Video(_) | Unit::Data(_) => false,
-                Unit::Frame(frame) => frame.kind == MediaKind::Audio,
-            };
-            if is_audio && !audio.has(context.audio) {
-                is_all = false;
-            } else {
-                put(&mut out, unit, context);
+            let is_opus = context.audio == AudioCodec::Opus;
+            match unit {
+                Unit::Audio(_) if is_opus => {
+                    units.extend(is_transcoded.then(|| Unit::Audio(Arc::new(aac::STEREO))));
+                }
+                Unit::Frame(frame) if is_opus && frame.kind == MediaKind::Audio => {}
+                _ => units.push(unit.clone()),
             }
         }
-        (out.freeze(), is_all)
+        units.extend(rendition.map(|(_, frame)| Unit::Frame(frame.clone())));
+        Cow::Owned(units)
+    }
+
+    fn written<'a>(&'a self, written: &'a WireBytes, audio: PlayerAudio, put: Put) -> &'a Bytes {
+        // Without Opus, all players share the same bytes.
+        let audio = if self.has_opus { audio } else { PlayerAudio::Any };
+        let bytes = match audio {
+            PlayerAudio::Any => &written.any,
+            PlayerAudio::Aac => &written.without_opus,
+            PlayerAudio::Transcoded => &written.transcoded,
+        };
+        bytes.get_or_init(|| self.write(put, audio))
+    }
+
+    fn write(&self, put: Put, audio: PlayerAudio) -> Bytes {
+        let units = self.units_for(audio);
+        let mut out = BytesMut::with_capacity(self.bytes + 64 * units.len());
+        let mut context = self.context;
+        if audio != PlayerAudio::Any {
+            context.audio = AudioCodec::Aac;
+        }
+        for unit in units.iter() {
+            context = context.after(unit);
+            put(&mut out, unit, context);
+        }
+        out.freeze()
     }
 
     pub(super) const fn head(&self) -> Option<&Arc<Self>> {
@@ -145,6 +218,7 @@ impl Chunk {
 #[derive(Debug, Default)]
 pub(super) struct OpenChunk {
     units: Vec<Unit>,
+    aac: Vec<(usize, Frame)>,
     video: Option<Arc<VideoConfig>>,
     audio: Option<Arc<AudioConfig>>,
     start: bool,
@@ -172,6 +246,13 @@ impl OpenChunk {
             self.from.get_or_insert(frame.dts);
         }
         self.units.push(unit);
+    }
+
+    /// Adds a frame of the AAC rendition. `false`: there is no room for it.
+    pub(super) fn push_aac(&mut self, frame: Frame) -> bool {
+        let has_room = self.aac.len() < AAC_FRAMES_MAX;
+        self.aac.extend(has_room.then_some((self.units.len(), frame)));
+        has_room
     }
 
     /// The next unit is one that decoding can begin with, and the first that needs the
@@ -224,6 +305,6 @@ impl OpenChunk {
         let head: Vec<Unit> = video.into_iter().chain(audio).collect();
         let head = (open.start && !before.is_empty())
             .then(|| Arc::new(Chunk::new(head, context, None, false)));
-        Some(Chunk::new(open.units, context, head, open.start))
+        Some(Chunk::new(open.units, context, head, open.start).with_aac(open.aac))
     }
 }

@@ -17,7 +17,8 @@ use self::chunk::OpenChunk;
 pub use crate::player_audio::PlayerAudio;
 use crate::{
     ingest::{Ingest, IngestEvent},
-    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
+    rates::{RateMeter, Rates},
 };
 
 /// Most that one stream keeps: a GOP of 10 s at 10 Mbit/s.
@@ -95,6 +96,8 @@ pub struct GopCache {
     /// viewer a gap.
     unbroken: u64,
     bytes: usize,
+    /// The frames of all chunks so far.
+    frames: u64,
     open: OpenChunk,
     /// How the kinds are coded that come now.
     video: Option<Arc<VideoConfig>>,
@@ -105,10 +108,13 @@ pub struct GopCache {
     opened: Time,
     heard_at: Instant,
     opus: unit_reader::Opus,
+    /// The time of the latest frame of the AAC rendition.
+    aac_at: Option<Time>,
     /// Whether what comes now is a failover's slate.
     is_slate: bool,
     /// Whether the publisher lets any other replace it.
     is_yielding: bool,
+    rate_meter: RateMeter,
 }
 
 impl GopCache {
@@ -123,6 +129,7 @@ impl GopCache {
             first: 0,
             unbroken: 0,
             bytes: 0,
+            frames: 0,
             open: OpenChunk::default(),
             video: None,
             audio: None,
@@ -131,8 +138,10 @@ impl GopCache {
             opened: Time(0),
             heard_at: now,
             opus: unit_reader::Opus::default(),
+            aac_at: None,
             is_slate: false,
             is_yielding: false,
+            rate_meter: RateMeter::default(),
         }
     }
 
@@ -141,8 +150,29 @@ impl GopCache {
         if !matches!(unit, Unit::Data(_)) {
             self.heard_at = now;
         }
+        if let Unit::Frame(frame) = &unit {
+            self.rate_meter.record(now, frame);
+        }
         self.ingest.push(now, unit);
         self.take_ingested()
+    }
+
+    /// The rates at which the latest publisher's frames arrive.
+    #[must_use]
+    pub fn rates(&self, now: Instant) -> Rates {
+        self.rate_meter.rates(now)
+    }
+
+    /// Adds a frame of the AAC rendition of Opus, on the stream's timeline. It goes out with the
+    /// next chunk, to [`PlayerAudio::Transcoded`]. `false`: that chunk has no room for it.
+    pub fn push_aac(&mut self, frame: Frame) -> bool {
+        let is_opus = self.audio.as_ref().is_some_and(|config| config.codec == AudioCodec::Opus);
+        // A transcoder that starts again repeats what came since the newest key frame.
+        if !is_opus || self.aac_at >= Some(frame.dts) {
+            return true;
+        }
+        self.aac_at = Some(frame.dts);
+        self.open.push_aac(frame)
     }
 
     fn take_ingested(&mut self) -> bool {
@@ -214,6 +244,8 @@ impl GopCache {
     /// Ends the open chunk, if there is anything in it.
     fn seal(&mut self) -> bool {
         let Some(chunk) = self.open.seal(self.latest.unwrap_or_default()) else { return false };
+        let chunk = chunk.numbered_from(self.frames);
+        self.frames = chunk.frames().end;
         self.bytes += chunk.bytes();
         self.chunks.push_back(Arc::new(chunk.of_slate(self.is_slate)));
         self.open = OpenChunk::after(self.video.clone(), self.audio.clone());
@@ -361,6 +393,7 @@ impl GopCache {
         (self.life, self.heard_at) = (PublishState::Live, now);
         self.is_slate = false;
         self.is_yielding = false;
+        self.rate_meter = RateMeter::default();
     }
 
     /// Forgets how the stream is coded, and puts the next frame `gap` after the latest.

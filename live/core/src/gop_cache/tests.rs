@@ -258,6 +258,42 @@ fn old_players_are_spared_audio_that_they_do_not_know() {
     assert_eq!([known("Lavf/62.3.100"), known("Mozilla/5.0"), known("")], [PlayerAudio::Any; 3]);
 }
 
+#[test]
+fn the_aac_rendition_replaces_opus_for_those_who_ask_for_it() {
+    let mut log = GopCache::new(BEGAN, Duration::from_millis(100));
+    log.push(BEGAN, video_config(640));
+    log.push(BEGAN, Unit::Audio(Arc::new(crate::rtp::opus_config())));
+    run(&mut log, 0, 400);
+    // A transcoder that was started again repeats a frame.
+    for ms in [1, 22, 22, 43] {
+        let Unit::Frame(aac) = frame(MediaKind::Audio, ms, true, 7) else { unreachable!() };
+        assert!(log.push_aac(aac));
+    }
+    run(&mut log, 400, 800);
+
+    let (chunks, _) = read_all(&log, &mut Cursor::START.clone());
+    let audio_of = |audio| -> Vec<Unit> {
+        let units = chunks.iter().flat_map(|chunk| chunk.units_for(audio).into_owned());
+        let is_audio = |unit: &Unit| match unit {
+            Unit::Frame(frame) => frame.kind == MediaKind::Audio,
+            other => matches!(other, Unit::Audio(_)),
+        };
+        units.filter(is_audio).collect()
+    };
+    let times_ms = |units: &[Unit]| -> Vec<u64> {
+        let time = |unit: &Unit| if let Unit::Frame(it) = unit { Some(it.dts) } else { None };
+        units.iter().filter_map(time).map(Time::as_ms).collect()
+    };
+    let transcoded = audio_of(PlayerAudio::Transcoded);
+    assert_eq!((&transcoded[0], times_ms(&transcoded)), (&audio_config(), vec![1, 22, 43]));
+    assert_eq!(audio_of(PlayerAudio::Aac), []);
+    assert!(!times_ms(&audio_of(PlayerAudio::Any)).contains(&22));
+
+    let tags: Vec<u8> =
+        chunks.iter().flat_map(|it| it.flv(PlayerAudio::Transcoded).to_vec()).collect();
+    assert_eq!(tags.windows(2).filter(|head| head == b"\xAF\x01").count(), 3, "tags of AAC");
+}
+
 fn ms_of(units: &[Unit]) -> Vec<u64> {
     let frames = units.iter().filter_map(|unit| match unit {
         Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts.as_ms()),

@@ -6,7 +6,7 @@ use proto::media::MediaKind;
 use super::{
     RtmpError, Target,
     chunk::Message,
-    command::{Command, codec_fields},
+    command::{Command, codec_fields, knows_opus},
     kind,
     peer::{self, RtmpPeer, Side},
     write::put_unit,
@@ -15,6 +15,7 @@ use crate::{
     amf::{self, Value},
     flv::{self, Context},
     media::{AudioConfig, Demuxed, Frame, LegacyAudio, Time, Unit, VideoConfig},
+    player_audio::PlayerAudio,
 };
 
 /// Transaction IDs.
@@ -71,6 +72,7 @@ pub struct Client {
     state: State,
     reader: flv::Reader,
     push: Push,
+    peer_audio: PlayerAudio,
 }
 
 /// What a push has sent.
@@ -104,6 +106,7 @@ impl Client {
             state: State::Greeting,
             reader: flv::Reader::default(),
             push: Push::default(),
+            peer_audio: PlayerAudio::Aac,
         }
     }
 
@@ -115,6 +118,12 @@ impl Client {
     /// What is to be sent.
     pub fn poll_output(&mut self) -> Option<Bytes> {
         self.link.poll_output()
+    }
+
+    /// The audio that the peer takes, by what it has said before [`ClientEvent::Ready`].
+    #[must_use]
+    pub const fn peer_audio(&self) -> PlayerAudio {
+        self.peer_audio
     }
 
     /// Why the stream's audio is not passed on, if it is not.
@@ -217,6 +226,9 @@ impl Client {
         match self.state {
             State::Connecting if command.answers(CONNECT) => {
                 check(command, failed)?;
+                if command.args.iter().any(knows_opus) {
+                    self.peer_audio = PlayerAudio::Any;
+                }
                 self.create();
             }
             State::Creating if command.answers(CREATE) => {

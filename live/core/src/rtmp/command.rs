@@ -54,3 +54,18 @@ pub(super) fn codec_fields() -> [(&'static str, Value); 3] {
         ("audioFourCcInfoMap", all),
     ]
 }
+
+/// Whether the fields of a `connect`, or of its result, declare Opus (Enhanced RTMP v2, "Enhancing
+/// NetConnection connect Command").
+pub(super) fn knows_opus(connect: &Value) -> bool {
+    let is_it = |name: &str| matches!(name, "Opus" | "*");
+    let is_listed = match connect.field("fourCcList") {
+        Some(Value::List(all)) => all.iter().filter_map(Value::as_text).any(is_it),
+        _ => false,
+    };
+    let is_mapped = match connect.field("audioFourCcInfoMap") {
+        Some(Value::Object(all) | Value::Map(all)) => all.iter().any(|(name, _)| is_it(name)),
+        _ => false,
+    };
+    is_listed || is_mapped
+}

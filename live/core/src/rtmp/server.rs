@@ -8,7 +8,7 @@ use proto::media::MediaKind;
 use super::{
     RtmpError,
     chunk::Message,
-    command::{Command, codec_fields, status},
+    command::{Command, codec_fields, knows_opus, status},
     kind,
     peer::{self, RtmpPeer, Side},
 };
@@ -17,12 +17,13 @@ use crate::{
     flv,
     media::{Demuxed, LegacyAudio, Unit},
     player_audio::PlayerAudio,
+    url_signing::other_app,
 };
 
 /// A request to publish or play.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Request {
-    /// What stands before the stream in the address, such as `live`.
+    /// What stands before the stream in the address, such as `live`; may be empty.
     pub app: String,
     /// The name of the stream.
     pub stream: String,
@@ -290,10 +291,14 @@ impl Server {
         // for the server's.
         let around = |letter: char| letter == '/' || letter.is_whitespace();
         stream.trim_matches(around).clone_into(&mut request.stream);
-        if request.stream.is_empty()
-            && let Some((app, stream)) = request.app.clone().split_once('/')
-        {
-            (request.app, request.stream) = (app.to_owned(), stream.to_owned());
+        // Clients differ in where they cut a path. The stream is its last part, unless the key is
+        // missing behind the node's own application.
+        if !request.stream.is_empty() || other_app(&request.app).is_some() {
+            let path = format!("{}/{}", request.app, request.stream);
+            let path = path.trim_matches('/');
+            let (app, stream) = path.rsplit_once('/').unwrap_or(("", path));
+            app.clone_into(&mut request.app);
+            stream.clone_into(&mut request.stream);
         }
         if !query.is_empty() {
             query.clone_into(&mut request.query);
@@ -307,21 +312,6 @@ impl Server {
             Role::Play => Event::Play(request),
         }))
     }
-}
-
-/// Whether what a client says of itself when it connects has Opus in it (Enhanced RTMP v2,
-/// "Enhancing NetConnection connect Command").
-fn knows_opus(connect: &Value) -> bool {
-    let is_it = |name: &str| matches!(name, "Opus" | "*");
-    let is_listed = match connect.field("fourCcList") {
-        Some(Value::List(all)) => all.iter().filter_map(Value::as_text).any(is_it),
-        _ => false,
-    };
-    let is_mapped = match connect.field("audioFourCcInfoMap") {
-        Some(Value::Object(all) | Value::Map(all)) => all.iter().any(|(name, _)| is_it(name)),
-        _ => false,
-    };
-    is_listed || is_mapped
 }
 
 /// What is before the first `?`, and what is behind it.

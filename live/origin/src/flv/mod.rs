@@ -32,11 +32,11 @@ pub(crate) async fn play(
     stream: &str,
     mut asked: StreamRequest,
 ) -> Response {
-    let viewer = match registry.watch(&asked.access_request(Protocol::Flv, stream)).await {
+    let mut viewer = match registry.watch(&asked.access_request(Protocol::Flv, stream)).await {
         Ok(viewer) => viewer,
         Err(refused) => return Error::from(refused).into_response(),
     };
-    let audio = PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default());
+    let audio = viewer.ask_for(supported_audio(&asked));
     let write_timeout = registry.write_timeout();
     match WebSocketUpgrade::from_request_parts(&mut asked.parts, &()).await {
         Ok(upgrade) => upgrade
@@ -47,6 +47,15 @@ pub(crate) async fn play(
             .on_upgrade(move |socket| over_socket(socket, viewer, audio, write_timeout)),
         Err(_) => over_http(viewer, audio),
     }
+}
+
+/// A player in a browser, such as flv.js, has its browser's `User-Agent`, and so says `audio=aac`.
+fn supported_audio(asked: &StreamRequest) -> PlayerAudio {
+    let query = asked.parts.uri.query().unwrap_or_default();
+    if query.split('&').any(|parameter| parameter == "audio=aac") {
+        return PlayerAudio::Aac;
+    }
+    PlayerAudio::from_user_agent(asked.user_agent().unwrap_or_default())
 }
 
 fn over_http(viewer: Viewer, audio: PlayerAudio) -> Response {
@@ -106,12 +115,11 @@ async fn send(socket: &mut WebSocket, bytes: Bytes, write_timeout: Duration) -> 
 /// what is there may be.
 fn head_of(first: &Arc<Chunk>, audio_part: PlayerAudio) -> Bytes {
     let (mut video, mut audio) = (None, None);
-    for unit in first.units() {
+    let units = first.units_for(audio_part);
+    for unit in units.iter() {
         match unit {
             Unit::Video(config) => video = Some(&**config),
-            Unit::Audio(config) => {
-                audio = Some(&**config).filter(|config| audio_part.has(config.codec));
-            }
+            Unit::Audio(config) => audio = Some(&**config),
             Unit::Frame(_) | Unit::Data(_) => {}
         }
     }

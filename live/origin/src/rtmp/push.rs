@@ -3,7 +3,11 @@
 use std::{fmt, io, net::SocketAddr, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
-use live_core::rtmp::{Client, ClientEvent, RtmpError, Target, TargetError};
+use live_core::{
+    gop_cache::PlayerAudio,
+    rtmp::{Client, ClientEvent, RtmpError, Target, TargetError},
+    silence::SilenceFiller,
+};
 use proto::id::StreamName;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -15,7 +19,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::{
     StreamRegistry,
     connect::{Dialer, TcpOrTls},
-    registry::Viewer,
+    registry::{DropReport, Output, Viewer},
     supervisor::{RestartPolicy, Supervisor},
 };
 
@@ -246,12 +250,23 @@ impl PushTask {
         mut client: Client,
         mut pipe: Box<dyn TcpOrTls>,
     ) -> Result<Done, Fault> {
+        let audio = match viewer.ask_for(client.peer_audio()) {
+            // Without a transcoder, a server that has not declared Opus may take it all the same.
+            PlayerAudio::Aac => PlayerAudio::Any,
+            audio => audio,
+        };
+        let mut silence = SilenceFiller::default();
+        let mut units = Vec::new();
+        let mut drops =
+            DropReport::new(self.pusher.registry.clone(), self.stream.clone(), Output::Push);
         let mut buffer = [0; 2_048];
         loop {
             let done = tokio::select! {
                 chunk = viewer.next() => match chunk {
                     Some(chunk) => {
-                        client.push(chunk.units());
+                        silence.fill(&chunk.units_for(audio), &mut units);
+                        client.push(&units);
+                        units.clear();
                         None
                     }
                     None => Some(Done::StreamEnded),
@@ -262,6 +277,7 @@ impl PushTask {
                 }
                 () = self.stop.cancelled() => Some(Done::Stopped),
             };
+            drops.add([viewer.take_dropped()]);
             if done.is_some() {
                 client.finish();
             }

@@ -97,6 +97,7 @@ fn a_push_arrives_as_it_was_sent() {
     pair.server.accept();
     pair.run().unwrap();
     assert_eq!(pair.heard, [ClientEvent::Ready]);
+    assert_eq!(pair.client.peer_audio(), crate::gop_cache::PlayerAudio::Any);
     pair.client.push(&stream());
     pair.run().unwrap();
     assert_eq!(pair.seen, stream().into_iter().map(Event::Unit).collect::<Vec<_>>());
@@ -214,6 +215,25 @@ fn commands_wrapped_for_amf3_are_understood() {
     let Ok(Some(Event::Publish(request))) = server.poll_event() else { panic!("no request") };
     assert_eq!((&request.app[..], &request.query[..]), ("live", "txSecret=5"));
     assert!(!format!("{request:?}").contains("txSecret"), "a secret can be printed");
+}
+
+#[test]
+fn the_stream_is_the_last_part_of_the_path_wherever_a_client_cuts_that() {
+    for (app, key, expected) in [
+        ("site/hall", "cam", ("site/hall", "cam")),
+        ("site", "hall/cam", ("site/hall", "cam")),
+        ("site/hall/cam", "", ("site/hall", "cam")),
+        ("cam", "", ("", "cam")),
+        ("live", "", ("live", "")),
+    ] {
+        let connect = command("connect", 1, &[Value::Object(amf::fields([("app", app.into())]))]);
+        let publish = command("publish", 0, &[Value::Null, key.into()]);
+        let mut server = Server::default();
+        server.handle_input(&greeting(&[(kind::COMMAND, &connect), (kind::COMMAND, &publish)]));
+
+        let Ok(Some(Event::Publish(request))) = server.poll_event() else { panic!("no request") };
+        assert_eq!((&request.app[..], &request.stream[..]), expected);
+    }
 }
 
 #[test]

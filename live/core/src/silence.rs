@@ -1,0 +1,188 @@
+//! Silence for pushes to other platforms, many of which refuse or stall on video without audio.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use proto::media::MediaKind;
+
+use crate::{
+    aac::{self, AudioSpecificConfig},
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit},
+};
+
+/// Audio has stopped when video goes on without it for this long, in microseconds.
+const STOPPED_US: u64 = 3_000_000;
+/// Most silence in front of one video frame, in microseconds. What is longer stays a gap.
+const FILLED_US_MAX: u64 = 10_000_000;
+
+const FRAME_SAMPLES: u32 = 1_024;
+/// Frames of AAC-LC that have no spectral data, and so are silent at any sample rate: a single
+/// channel element or a channel pair element, and the end (ISO/IEC 14496-3 4.4.2.1).
+const SILENT_MONO: &[u8] = &[0x01, 0x18, 0x20, 0x07];
+const SILENT_STEREO: &[u8] = &[0x21, 0x10, 0x04, 0x60, 0x8C, 0x1C];
+
+/// Adds silent AAC to a stream that has no audio, or whose audio has stopped.
+#[derive(Debug, Default)]
+pub struct SilenceFiller {
+    /// How the audio is coded that goes out.
+    config: Option<Arc<AudioConfig>>,
+    /// Whether the stream has audio of its own, which is waited for.
+    has_audio: bool,
+    /// The latest video frame, and how far the stream was when its audio last came.
+    video_at: Time,
+    heard_at: Option<Time>,
+    /// Where the audio that went out ends.
+    audio_until: Option<Time>,
+    /// Where the added silence ends.
+    filled_until: Time,
+}
+
+impl SilenceFiller {
+    /// Appends the next units of the stream to `out`, with silence between them where it is due.
+    pub fn fill(&mut self, units: &[Unit], out: &mut Vec<Unit>) {
+        let brings_audio = units.iter().any(|unit| matches!(unit, Unit::Audio(_)));
+        for unit in units {
+            match unit {
+                Unit::Audio(config) => {
+                    self.config = Some(Arc::clone(config));
+                    self.has_audio = true;
+                }
+                Unit::Video(_) if self.config.is_none() && !brings_audio => {
+                    let config = Arc::new(aac::STEREO);
+                    out.push(Unit::Audio(Arc::clone(&config)));
+                    self.config = Some(config);
+                }
+                Unit::Frame(frame) if frame.kind == MediaKind::Audio => {
+                    self.heard_at = Some(self.video_at.max(frame.dts));
+                    if frame.dts < self.filled_until {
+                        continue;
+                    }
+                    let rate_hz = self.config.as_ref().map_or(1, |config| config.rate_hz);
+                    self.audio_until = Some(next_frame(frame.dts, rate_hz));
+                }
+                Unit::Frame(frame) => self.on_video(frame.dts, out),
+                Unit::Video(_) | Unit::Data(_) => {}
+            }
+            out.push(unit.clone());
+        }
+    }
+
+    fn on_video(&mut self, at: Time, out: &mut Vec<Unit>) {
+        self.video_at = at;
+        let heard_at = *self.heard_at.get_or_insert(at);
+        let from = *self.audio_until.get_or_insert(at);
+        if self.has_audio && at.since(heard_at) <= STOPPED_US {
+            return;
+        }
+        let Some(config) = &self.config else { return };
+        let Some(silence) = silent_frame(config) else { return };
+
+        let mut dts = from.max(Time(at.0.saturating_sub(FILLED_US_MAX)));
+        while dts < at {
+            let data = Bytes::from_static(silence);
+            let kind = MediaKind::Audio;
+            out.push(Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data }));
+            dts = next_frame(dts, config.rate_hz).max(Time(dts.0 + 1));
+            self.filled_until = dts;
+        }
+        self.audio_until = Some(dts);
+    }
+}
+
+/// The time of the frame after one at `at`. It is counted in samples, so that no rounding adds up.
+fn next_frame(at: Time, rate_hz: u32) -> Time {
+    Time::from_ticks(at.as_ticks(rate_hz).saturating_add(FRAME_SAMPLES.into()), rate_hz)
+}
+
+/// `None`: no silent frame is known for such audio.
+fn silent_frame(config: &AudioConfig) -> Option<&'static [u8]> {
+    let specific = AudioSpecificConfig::read(&config.record)?;
+    let is_plain = config.codec == AudioCodec::Aac
+        && (specific.object_type, specific.frame_samples) == (aac::LC, FRAME_SAMPLES)
+        && (8_000..=96_000).contains(&config.rate_hz);
+    match specific.channels {
+        1 if is_plain => Some(SILENT_MONO),
+        2 if is_plain => Some(SILENT_STEREO),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{
+        Bytes, Frame, MediaKind, SILENT_MONO, SILENT_STEREO, SilenceFiller, Time, Unit, aac,
+    };
+    use crate::{
+        media::{AudioConfig, VideoCodec, VideoConfig},
+        rtp::opus_config,
+    };
+
+    /// Ten seconds of video, with audio of 32 ms a frame while `is_heard`, which comes `late_ms`
+    /// behind it. Returns the configurations and the audio frames that go out.
+    fn push(
+        audio: Option<AudioConfig>,
+        late_ms: u64,
+        is_heard: fn(u64) -> bool,
+    ) -> (Vec<AudioConfig>, Vec<Frame>) {
+        let frame = |kind, ms| {
+            let dts = Time::from_ms(ms);
+            Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data: "own".into() })
+        };
+        let video =
+            VideoConfig { codec: VideoCodec::Vp8, record: Bytes::new(), width: 2, height: 2 };
+        let mut head = vec![Unit::Video(video.into())];
+        head.extend(audio.map(|config| Unit::Audio(config.into())));
+
+        let mut filler = SilenceFiller::default();
+        let mut out = Vec::new();
+        filler.fill(&head, &mut out);
+        for ms in (0..10_000).step_by(32) {
+            filler.fill(&[frame(MediaKind::Video, ms)], &mut out);
+            if let Some(ms) = ms.checked_sub(late_ms).filter(|ms| is_heard(*ms)) {
+                filler.fill(&[frame(MediaKind::Audio, ms)], &mut out);
+            }
+        }
+
+        let mut configs = Vec::new();
+        let mut frames = Vec::new();
+        for unit in out {
+            match unit {
+                Unit::Audio(config) => configs.push(AudioConfig::clone(&config)),
+                Unit::Frame(frame) if frame.kind == MediaKind::Audio => frames.push(frame),
+                _ => {}
+            }
+        }
+        (configs, frames)
+    }
+
+    fn is_gapless(frames: &[Frame], rate_hz: u32) -> bool {
+        (0..).zip(frames).all(|(number, frame)| frame.dts.as_ticks(rate_hz) == number * 1_024)
+    }
+
+    #[test]
+    fn video_without_audio_gets_silence_from_its_first_frame_on() {
+        let (configs, frames) = push(None, 0, |_| false);
+        assert_eq!(configs, [aac::config(48_000, 2).unwrap()]);
+        assert_eq!(frames.len(), 468);
+        assert!(is_gapless(&frames, 48_000) && frames.iter().all(|it| it.data == SILENT_STEREO));
+    }
+
+    #[test]
+    fn a_long_pause_is_filled_in_the_format_of_the_audio() {
+        let mono = aac::config(32_000, 1);
+        let (configs, frames) = push(mono, 0, |ms| !(2_000..7_000).contains(&ms));
+        assert_eq!((configs.len(), frames.len()), (1, 313));
+        assert!(is_gapless(&frames, 32_000));
+        let is_silent = |number: usize| frames[number].data == SILENT_MONO;
+        assert_eq!([62, 63, 218, 219].map(is_silent), [false, true, true, false]);
+    }
+
+    #[test]
+    fn audio_that_is_only_late_or_has_no_known_silence_is_left_alone() {
+        let (_, late) = push(aac::config(32_000, 2), 2_560, |_| true);
+        assert!(is_gapless(&late, 32_000) && late.iter().all(|frame| frame.data == "own"));
+
+        let (_, paused) = push(Some(opus_config()), 0, |ms| ms < 320);
+        assert_eq!(paused.len(), 10);
+    }
+}
