@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    captions::{AudioFeed, Captioner},
+    captions::{AudioFeed, CaptionScreen, Captioner},
     feed::Feed,
     inspection::{Feeder, Inspection},
     job::{EndRequest, LiveJob, Progress, Spec},
@@ -155,11 +155,12 @@ impl Run<'_> {
     /// `has_begun`: an earlier attempt has read the stream, and has taken so many `snapshots`.
     async fn run(self, has_begun: bool, snapshots: u64) -> Result<(), Fault> {
         let (source, cancel) = (self.source()?, &self.attempt.cancel);
+        let screen = self.spec.burnt_in_language().map(|_| CaptionScreen::default());
         let outputs = Outputs {
             snapshots: Snapshotter::new(self.node, self.spec, snapshots, &self.notes, cancel)
                 .await?,
-            watermark: Watermarker::new(self.node, self.spec, cancel).await?,
-            captions: Captioner::new(self.node, self.spec, &self.notes, cancel),
+            watermark: Watermarker::new(self.node, self.spec, screen.as_ref(), cancel).await?,
+            captions: Captioner::new(self.node, self.spec, &self.notes, screen.as_ref(), cancel),
             review: Reviewing::new(self.node, self.spec, &self.notes, &self.stop),
         };
         let mut recorders = Vec::new();

@@ -100,6 +100,12 @@ impl Spec {
             .sum()
     }
 
+    /// The language of its captions, if they are burnt into its copy.
+    pub(crate) fn burnt_in_language(&self) -> Option<&'static str> {
+        let is_burnt_in = self.task.captions.as_ref().is_some_and(|asked| asked.burn_in);
+        media_speech::written_language(self.captions.as_ref().filter(|_| is_burnt_in)?)
+    }
+
     pub(crate) fn needs_ffmpeg(&self) -> bool {
         self.decoders() > 0 || self.snapshots.is_some() || self.review_every.is_some()
     }

@@ -112,13 +112,14 @@ pub struct LiveSnapshots {
     pub names: FileNames,
 }
 
-/// A copy of a live stream with watermarks.
+/// A copy of a live stream with watermarks or captions.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct LiveWatermark {
-    /// From 1 to 10, without `start` and `end`.
+    /// From 1 to 10, without `start` and `end`. With `captions.burnIn` there may be none.
     pub watermarks: Vec<Watermark>,
-    /// The copy's name; absent: the stream's, with `-watermarked`.
+    /// The copy's name; absent: the stream's, with `-watermarked`, or without watermarks with
+    /// `-captioned`.
     pub stream: String,
     /// The cap on its video; absent: by its size, 2763 at 720p.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -134,6 +135,10 @@ pub struct LiveCaptions {
     pub template: Option<u32>,
     /// `language`, `vocabulary` and `translate` of `Transcribe`; they override the template's.
     pub parameters: Map<String, Value>,
+    /// Also draws them into a copy of the stream, which `watermark` describes. It needs `language`
+    /// or `translate`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub burn_in: bool,
 }
 
 /// The step `split` or `highlights`, for each piece of a live stream.

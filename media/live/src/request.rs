@@ -21,7 +21,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     LiveCaptions, LiveInspect, LiveRecord, LiveReview, LiveSnapshots, LiveStep, LiveTask,
-    LiveWatermark, NewLiveTask,
+    NewLiveTask,
     job::{Secrets, Spec},
     node::Node,
     passages::PIECE_USUAL,
@@ -70,9 +70,7 @@ pub(crate) async fn resolve(
         Some(asked) => Some(resolve_snapshots(node, scope, asked).await?),
         None => None,
     };
-    if let Some(asked) = &mut new.watermark {
-        resolve_watermark(node, scope, asked, stream, new.url.is_none()).await?;
-    }
+    resolve_watermark(node, scope, stream, &mut new).await?;
     let captions = match &mut new.captions {
         Some(asked) => Some(resolve_captions(node, scope, asked).await?),
         None => None,
@@ -135,7 +133,16 @@ fn require_level(node: &Node, new: &NewLiveTask) -> Result<(), NodeError> {
             format!("split, highlights and review need level {needed}, the cluster has {level}");
         return Err(NodeError::new(ErrorCode::FeatureNotYet, cause));
     }
+    if burns_in(new) && level < Level::RELEASE_0_4 {
+        let needed = Level::RELEASE_0_4;
+        let cause = format!("captions.burnIn needs level {needed}, the cluster has {level}");
+        return Err(NodeError::new(ErrorCode::FeatureNotYet, cause));
+    }
     Ok(())
+}
+
+fn burns_in(new: &NewLiveTask) -> bool {
+    new.captions.as_ref().is_some_and(|captions| captions.burn_in)
 }
 
 async fn resolve_inspect(
@@ -224,7 +231,12 @@ async fn resolve_captions(
 ) -> Result<Transcribe, Error> {
     let all = merge(node, scope, TemplateKind::Subtitles, asked.template, &mut asked.parameters);
     let read = json::read(&all.await?).and_then(|it| media_speech::check_live(&it).map(|()| it));
-    read.map_err(|error| invalid(error.within("captions.parameters")))
+    let transcribe = read.map_err(|error| invalid(error.within("captions.parameters")))?;
+    if asked.burn_in && media_speech::written_language(&transcribe).is_none() {
+        let cause = "captions that are burnt in need it, because it chooses their font";
+        return Err(Error::field("captions.parameters.language", cause));
+    }
+    Ok(transcribe)
 }
 
 async fn resolve_snapshots(
@@ -249,16 +261,23 @@ async fn resolve_snapshots(
     Ok(snapshots)
 }
 
-/// `is_own`: the task reads the cluster's `stream`, and no URL.
+/// Describes the copy that has the watermarks, and the captions that are burnt in.
 async fn resolve_watermark(
     node: &Node,
     scope: &Scope,
-    asked: &mut LiveWatermark,
     stream: &str,
-    is_own: bool,
+    new: &mut NewLiveTask,
 ) -> Result<(), Error> {
+    let is_own = new.url.is_none();
+    let has_captions = burns_in(new);
+    if has_captions {
+        new.watermark.get_or_insert_default();
+    }
+    let Some(asked) = &mut new.watermark else { return Ok(()) };
+
     if asked.stream.is_empty() {
-        asked.stream = format!("{stream}-watermarked");
+        let suffix = if asked.watermarks.is_empty() { "captioned" } else { "watermarked" };
+        asked.stream = format!("{stream}-{suffix}");
     }
     if !is_name(&asked.stream) {
         return Err(Error::field("watermark.stream", NAME_RULE));
@@ -269,7 +288,7 @@ async fn resolve_watermark(
     if asked.bitrate_kbps.is_some_and(|kbps| !(20..=50_000).contains(&kbps)) {
         return Err(Error::field("watermark.bitrateKbps", "it must be from 20 to 50000"));
     }
-    if asked.watermarks.is_empty() {
+    if asked.watermarks.is_empty() && !has_captions {
         return Err(Error::field("watermark.watermarks", "at least one is needed"));
     }
     resolve_marks(node, scope, "watermark", &mut asked.watermarks).await

@@ -1,4 +1,6 @@
-//! Publishes a task's stream again under another name, encoded with watermarks.
+//! Publishes a task's stream again under another name, encoded with watermarks or captions.
+
+use std::{convert::Infallible, io};
 
 use live_core::flv::Demuxer;
 use live_origin::registry::{Publisher, PublisherSource};
@@ -10,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     LiveWatermark,
+    captions::CaptionScreen,
     feed::{Feed, INPUT, Inputs},
     fragments::Head,
     images::Images,
@@ -28,6 +31,8 @@ pub(crate) struct Watermarker<'a> {
     node: &'a Node,
     asked: &'a LiveWatermark,
     images: Images,
+    /// The captions to burn in, and their language.
+    captions: Option<(&'a CaptionScreen, &'static str)>,
     cancel: &'a CancellationToken,
 }
 
@@ -36,11 +41,13 @@ impl<'a> Watermarker<'a> {
     pub(crate) async fn new(
         node: &'a Node,
         spec: &'a Spec,
+        screen: Option<&'a CaptionScreen>,
         cancel: &'a CancellationToken,
     ) -> Result<Option<Self>, Fault> {
         let Some(asked) = &spec.task.watermark else { return Ok(None) };
         let images = Images::fetch(node, spec, &asked.watermarks).await?;
-        Ok(Some(Self { node, asked, images, cancel }))
+        let captions = screen.zip(spec.burnt_in_language());
+        Ok(Some(Self { node, asked, images, captions, cancel }))
     }
 
     /// The feed of one connection, and the work that ends when all of it is published.
@@ -58,13 +65,27 @@ impl<'a> Watermarker<'a> {
             drop(last.take());
             let publisher = last.insert(self.publish().await?.with_source(PublisherSource::TASK));
             let output = worker.take_stdout();
-            tokio::try_join!(inputs.run(worker, &head, |_| {}), pass_on(output, publisher))?;
+            let encoding = async {
+                tokio::try_join!(inputs.run(worker, &head, |_| {}), pass_on(output, publisher))
+            };
+            tokio::select! {
+                ended = encoding => ended.map(drop)?,
+                Err(error) = self.show_captions(&workspace) => return Err(error.into()),
+            }
         }
         // After a cancellation, viewers wait for the node that takes over.
         if let Some(publisher) = last.filter(|_| !self.cancel.is_cancelled()) {
             publisher.end();
         }
         Ok(())
+    }
+
+    /// Ends only with an error.
+    async fn show_captions(&self, workspace: &Workspace) -> io::Result<Infallible> {
+        match self.captions {
+            Some((screen, _)) => screen.show(workspace).await,
+            None => std::future::pending().await,
+        }
     }
 
     async fn publish(&self) -> Result<Publisher, Fault> {
@@ -99,7 +120,11 @@ impl<'a> Watermarker<'a> {
             MediaInfo { video: tracks.video.iter().cloned().collect(), ..MediaInfo::default() };
         let (source, inputs) = (&Source::new(String::new(), info), &self.images.files);
         let work = StepWork { workspace, source, pieces: &[], inputs, export: None };
-        media_steps::watermark_live(&self.asked.watermarks, INPUT, &output, &work).await
+        let language = self.captions.map(|(_, language)| language);
+        if language.is_some() {
+            CaptionScreen::clear(workspace).await?;
+        }
+        media_steps::watermark_live(&self.asked.watermarks, language, INPUT, &output, &work).await
     }
 }
 

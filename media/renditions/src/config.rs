@@ -31,12 +31,29 @@ pub struct Rung {
     pub height: u32,
     /// The highest bit rate of the video, from 20 to 50000 kbit/s.
     pub bitrate_kbps: u32,
+    /// The codec of the video: `h264`, which is the default, or `h265`, which needs an `ffmpeg`
+    /// with libx265 and several times as much processor time.
+    #[serde(default)]
+    pub codec: RungCodec,
+}
+
+/// The video codec of a rendition.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum RungCodec {
+    /// H.264 in the main profile.
+    #[default]
+    H264,
+    /// H.265 (HEVC) in the main profile.
+    H265,
 }
 
 impl Default for Config {
     fn default() -> Self {
         let ladder = [(720, 2_500), (480, 1_200), (360, 700)];
-        let ladder = ladder.map(|(height, bitrate_kbps)| Rung { height, bitrate_kbps }).into();
+        let codec = RungCodec::H264;
+        let ladder =
+            ladder.map(|(height, bitrate_kbps)| Rung { height, bitrate_kbps, codec }).into();
         Self { enabled: true, ladder, idle_s: 30, streams_max: 0 }
     }
 }

@@ -5,20 +5,22 @@
 //! lets its HLS origin cut segments that match the source's.
 //!
 //! Codemap: [`Renditions`] the service; `config`; `ladder` which renditions, and their command;
-//! `maker` the worker of a stream; `timing` its time stamps; `feed` what it sends; `peers` other
-//! nodes; `viewing` the renditions of a node's viewers; `aligner` their time line.
+//! `maker` the worker of a stream; `output` what it writes; `timing` its time stamps; `feed` what
+//! it sends; `peers` other nodes; `viewing` the renditions of a node's viewers; `aligner` their
+//! time line.
 
 mod aligner;
 mod config;
 mod feed;
 mod ladder;
 mod maker;
+mod output;
 mod peers;
 mod service;
 mod timing;
 mod viewing;
 
 pub use self::{
-    config::{Config, Rung},
+    config::{Config, Rung, RungCodec},
     service::Renditions,
 };

@@ -1,13 +1,17 @@
 //! The workers of the streams that are sent to this node: one for each, while a node watches.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+    time::Duration,
+};
 
 use futures_util::future::try_join_all;
 use live_core::{
-    flv::Demuxer,
     hls::Variant,
-    media::{Unit, VideoConfig},
+    media::{Time, Unit, VideoConfig},
     mp4::{Fragmenter, Tracks},
+    parameter_sets::{SetCarrier, is_interchangeable},
 };
 use live_origin::{StreamRegistry, registry::Viewer};
 use media_model::{Fault, FaultKind};
@@ -23,15 +27,21 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Config,
+    Config, Rung, RungCodec,
     feed::{Feed, Landmark, Message, Subscription},
     ladder::{self, Rendition},
+    output::OutputDemuxer,
     timing::Timing,
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// A stream whose worker failed has no renditions for this long.
 const FAILED_FOR: Duration = Duration::from_secs(30);
+/// The source's frame rate is taken from so many intervals, or from the units that may wait for it.
+const RATE_INTERVALS: usize = 8;
+const AHEAD_MAX: usize = 1_024;
+const FPS_USUAL: u64 = 30;
+const FPS_MAX: u64 = 120;
 
 enum Making {
     Running(Vec<Rendition>, Arc<Feed>),
@@ -91,7 +101,8 @@ impl Makers {
             && self.sandbox.admits_work()
             && ["ffmpeg", "mkfifo"].iter().all(|program| self.sandbox.find(program).is_ok());
         let info = self.registry.info(stream).filter(|it| has_room && it.live && !it.copied);
-        let Some((_, width, height)) = info.and_then(|info| info.video) else { return Vec::new() };
+        let size = info.and_then(|_| self.registry.display_size(stream));
+        let Some((width, height)) = size else { return Vec::new() };
         ladder::below(&self.config.ladder, width, height)
     }
 
@@ -128,17 +139,19 @@ impl Makers {
 
     /// Runs a worker for each configuration that the source's video has, until the source ends.
     async fn make(&self, viewer: Viewer, all: &[Rendition], feed: &Feed) -> Result<(), Fault> {
-        let mut source = Source { viewer, ahead: Vec::new() };
+        let mut source = Source { viewer, ahead: VecDeque::new() };
         while let Some(unit) = source.next().await {
             let Unit::Video(config) = unit else { continue };
+            let needs_rate = all.iter().any(|rendition| rendition.rung.codec == RungCodec::H265);
+            let fps = if needs_rate { source.frame_rate().await } else { FPS_USUAL };
             let workspace = self.sandbox.workspace(self.stop.clone())?;
             let timings: Vec<Mutex<Timing>> = all.iter().map(|_| Mutex::default()).collect();
             let mut outputs = Vec::new();
             for (rendition, timing) in all.iter().zip(&timings) {
                 let pipe = self.open_pipe(&workspace, &rendition.name()).await?;
-                outputs.push(read_output(pipe, rendition.rung.height, timing, feed));
+                outputs.push(read_output(pipe, rendition.rung, timing, feed));
             }
-            let mut worker = workspace.spawn(&ladder::program(all))?;
+            let mut worker = workspace.spawn(&ladder::program(all, fps))?;
             let input = worker.take_stdin().ok_or_else(Fault::cancelled)?;
             let writing = write_input(&mut source, config, input, &timings, feed);
             tokio::try_join!(writing, worker.wait(|_| {}), try_join_all(outputs))?;
@@ -161,20 +174,39 @@ impl Makers {
 /// A stream, unit by unit.
 struct Source {
     viewer: Viewer,
-    /// The next is the last.
-    ahead: Vec<Unit>,
+    ahead: VecDeque<Unit>,
 }
 
 impl Source {
     async fn next(&mut self) -> Option<Unit> {
         while self.ahead.is_empty() {
-            self.ahead.extend(self.viewer.next().await?.units().iter().rev().cloned());
+            self.ahead.extend(self.viewer.next().await?.units().iter().cloned());
         }
-        self.ahead.pop()
+        self.ahead.pop_front()
+    }
+
+    /// The frames a second of the video that comes next, for which it may have to wait.
+    async fn frame_rate(&mut self) -> u64 {
+        let video_time = |unit: &Unit| match unit {
+            Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts),
+            _ => None,
+        };
+        while self.ahead.iter().filter_map(video_time).count() <= RATE_INTERVALS
+            && self.ahead.len() < AHEAD_MAX
+            && let Some(chunk) = self.viewer.next().await
+        {
+            self.ahead.extend(chunk.units().iter().cloned());
+        }
+
+        let times: Vec<Time> = self.ahead.iter().filter_map(video_time).collect();
+        let [first, .., last] = times.as_slice() else { return FPS_USUAL };
+        let span_us = last.since(*first);
+        let fps = ((times.len() as u64 - 1) * 1_000_000 + span_us / 2).checked_div(span_us);
+        fps.map_or(FPS_USUAL, |fps| fps.clamp(1, FPS_MAX))
     }
 }
 
-/// Writes the source's video from a key frame on, until it ends or is coded differently.
+/// Writes the source's video from a key frame on, until it ends or needs another decoder.
 async fn write_input(
     source: &mut Source,
     config: Arc<VideoConfig>,
@@ -182,15 +214,21 @@ async fn write_input(
     timings: &[Mutex<Timing>],
     feed: &Feed,
 ) -> Result<(), Fault> {
-    let tracks = Tracks { video: Some(config), audio: None };
+    let mut sets = SetCarrier::default();
+    sets.configure(&config);
+    let tracks = Tracks { video: Some(Arc::clone(&config)), audio: None };
     let head = tracks.init_segment(0).map_err(|it| Fault::new(FaultKind::Unsupported, it))?;
     let (mut bytes, mut fragmenter) = (Some(head.bytes), None);
     // A worker that takes no more has exited, and its fault says why.
     while input.write_all(&bytes.take().unwrap_or_default()).await.is_ok() {
-        let frame = match source.next().await {
+        let mut frame = match source.next().await {
             Some(Unit::Frame(frame)) if frame.kind == MediaKind::Video => frame,
-            Some(Unit::Video(config)) if Some(&config) != tracks.video.as_ref() => {
-                source.ahead.push(Unit::Video(config));
+            Some(Unit::Video(next)) if is_interchangeable(&config, &next) => {
+                sets.configure(&next);
+                continue;
+            }
+            Some(Unit::Video(next)) => {
+                source.ahead.push_front(Unit::Video(next));
                 break;
             }
             Some(_) => continue,
@@ -204,6 +242,7 @@ async fn write_input(
         for timing in timings {
             timing.lock().on_input(&frame);
         }
+        sets.carry(&mut frame);
         fragmenter.push(&frame);
         bytes = fragmenter.cut(None).map(|fragment| fragment.bytes);
     }
@@ -212,16 +251,18 @@ async fn write_input(
 
 async fn read_output(
     mut pipe: pipe::Receiver,
-    height: u32,
+    rung: Rung,
     timing: &Mutex<Timing>,
     feed: &Feed,
 ) -> Result<(), Fault> {
-    let (mut demuxer, mut buffer) = (Demuxer::default(), Vec::with_capacity(64 << 10));
-    while pipe.read_buf(&mut buffer).await? > 0 {
-        demuxer.handle_input(&buffer);
+    let mut demuxer = OutputDemuxer::new(rung.codec);
+    let mut buffer = Vec::with_capacity(64 << 10);
+    let mut has_ended = false;
+    while !has_ended {
+        has_ended = pipe.read_buf(&mut buffer).await? == 0;
+        demuxer.handle_input(&buffer)?;
         buffer.clear();
-        let damaged = |error| Fault::new(FaultKind::WorkerDied, error);
-        while let Some(unit) = demuxer.poll_unit().map_err(damaged)? {
+        while let Some(unit) = demuxer.poll()? {
             let unit = match unit {
                 Unit::Frame(frame) => {
                     let mut timing = timing.lock();
@@ -230,7 +271,7 @@ async fn read_output(
                 }
                 other => other,
             };
-            feed.send(Message::Video(height, unit));
+            feed.send(Message::Video(rung.height, unit));
         }
     }
     Ok(())

@@ -12,7 +12,7 @@ import { after } from "node:test";
 
 import { Browser } from "../../harness/browser.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
-import { EAGER, LOCAL_URLS, LibraryClient, film, scratch } from "../../harness/library.mjs";
+import { EAGER, LOCAL_URLS, LibraryClient, film, run, scratch } from "../../harness/library.mjs";
 import { ROOT } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -114,6 +114,24 @@ scenario("what live captions do not do is refused by its name", shared, async ()
     const { status, body } = await client().send("POST", "/v1/streams/show/tasks", { captions });
     assert.match(`${status} ${body.detail}`, new RegExp(`^400 .*captions.parameters.*${field}`));
   }
+});
+
+extended("captions are burnt into a copy, in the font of a language that must be named", shared, async ({ later }) => {
+  const { status, body } = await client().send("POST", "/v1/streams/burnt/tasks", { captions: { burnIn: true } });
+  assert.match(`${status} ${body.detail}`, /^400 .*captions.parameters.language/);
+
+  const task = await client().ask("POST", "/v1/streams/burnt/tasks", { captions: { parameters: { language: "en" }, burnIn: true } });
+  later({ close: () => client().ask("DELETE", `/v1/streams/burnt/tasks/${task.id}`) });
+  later(encoder(shared.node, "burnt"));
+  assert.equal(task.watermark.stream, "burnt-captioned");
+
+  const copy = `${shared.node.http}/live/burnt-captioned.flv?${signature("burnt-captioned")}`;
+  await until("the grey picture to have letters, in its lower half alone", async () => {
+    const firstFrame = ["-v", "error", "-analyzeduration", "1", "-i", copy, "-frames:v", "1", "-pix_fmt", "gray", "-f", "rawvideo", "-"];
+    const { stdout: pixels } = await run("ffmpeg", firstFrame, { encoding: "buffer" });
+    const isMarked = (half) => half.some((grey) => Math.abs(grey - 128) > 40);
+    return !isMarked(pixels.subarray(0, 160 * 45)) && isMarked(pixels.subarray(160 * 45));
+  }, WITHIN_MS);
 });
 
 scenario("the MPS client starts captions, and parses their callbacks", shared, async ({ later }) => {

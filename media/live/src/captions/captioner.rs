@@ -17,7 +17,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::backlog::Backlog;
+use super::{CaptionScreen, backlog::Backlog};
 use crate::{
     LiveCaption,
     feed::{Feed, INPUT, Inputs},
@@ -43,6 +43,8 @@ pub(crate) struct Captioner<'a> {
     asked: &'a Transcribe,
     notes: &'a Notes,
     cancel: &'a CancellationToken,
+    /// Where the captions are burnt in, if they are.
+    screen: Option<&'a CaptionScreen>,
     /// Each with the task's time from which its start counts.
     backlog: Backlog<(f64, Piece)>,
 }
@@ -79,10 +81,11 @@ impl<'a> Captioner<'a> {
         node: &'a Node,
         spec: &'a Spec,
         notes: &'a Notes,
+        screen: Option<&'a CaptionScreen>,
         cancel: &'a CancellationToken,
     ) -> Option<Self> {
         let asked = spec.captions.as_ref()?;
-        Some(Self { node, spec, asked, notes, cancel, backlog: Backlog::new() })
+        Some(Self { node, spec, asked, notes, cancel, screen, backlog: Backlog::new() })
     }
 
     /// The feed of one connection, and the work that ends when all of it is cut into pieces.
@@ -173,7 +176,11 @@ impl<'a> Captioner<'a> {
                 Ok(phrases) if phrases.is_empty() => {}
                 Ok(phrases) => {
                     let captions = phrases.into_iter().map(|it| self.caption(origin, it));
-                    self.notes.offer(Note::Captions(captions.collect()));
+                    let captions: Vec<_> = captions.collect();
+                    if let Some(screen) = self.screen {
+                        captions.iter().for_each(|caption| screen.push(caption));
+                    }
+                    self.notes.offer(Note::Captions(captions));
                 }
                 Err(fault) => self.lose(piece.duration(), Some(fault)),
             }
