@@ -35,10 +35,12 @@ pub(crate) fn read_file(dir: &Path) -> Option<ClusterId> {
 
 /// Writes the file unless it is right, and returns whether it had to.
 pub(crate) fn write_file(dir: &Path, id: ClusterId) -> io::Result<bool> {
-    if read_file(dir) == Some(id) {
+    // A flipped bit may change only the case of a digit, and still tells of the disk.
+    let text = format!("{id}\n");
+    if fs::read(dir.join(FILE)).is_ok_and(|found| found == text.as_bytes()) {
         return Ok(false);
     }
-    write_durably(&dir.join(FILE), format!("{id}\n").as_bytes()).map(|()| true)
+    write_durably(&dir.join(FILE), text.as_bytes()).map(|()| true)
 }
 
 /// The id that more parts have than any other. `Err` if there is none such.

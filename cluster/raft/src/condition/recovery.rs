@@ -17,6 +17,8 @@ use crate::{
 
 /// A node stands aside for as long as this file is in its folder.
 const MARKER_FILE: &str = "recovering";
+/// In the marker: the log may be incomplete.
+const RECOVERING: &[u8] = b"recovering\n";
 /// In the marker: the next start discards all that the node has.
 const DISCARD: &[u8] = b"discard\n";
 /// In the marker: the node has the last copy of some writes.
@@ -122,10 +124,15 @@ pub(crate) enum Marker {
 
 impl Marker {
     pub(crate) fn read(dir: &Path) -> io::Result<Self> {
-        match fs::read(dir.join(MARKER_FILE)) {
+        let path = dir.join(MARKER_FILE);
+        match fs::read(&path) {
             Ok(text) if text == DISCARD => Ok(Self::Discard),
             Ok(text) if text == LOST_BY_CLUSTER => Ok(Self::LostByCluster),
-            Ok(_) => Ok(Self::Recovering),
+            Ok(text) if text == RECOVERING => Ok(Self::Recovering),
+            Ok(_) => {
+                let what = format!("{} is damaged", path.display());
+                Err(io::Error::new(io::ErrorKind::InvalidData, what))
+            }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::Absent),
             Err(error) => Err(error),
         }
@@ -135,7 +142,7 @@ impl Marker {
         let path = dir.join(MARKER_FILE);
         match self {
             Self::Absent => remove_file_if_there(&path).and_then(|()| sync_dir(dir)),
-            Self::Recovering => write_durably(&path, &[]),
+            Self::Recovering => write_durably(&path, RECOVERING),
             Self::Discard => write_durably(&path, DISCARD),
             Self::LostByCluster => write_durably(&path, LOST_BY_CLUSTER),
         }

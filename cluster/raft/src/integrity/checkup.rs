@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
-use mesh::{LinkConflict, LinkError, Mesh, Service};
+use mesh::{LinkConflict, Mesh, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::{id::NodeId, level::Level};
 use tokio::time::sleep;
@@ -21,6 +21,7 @@ use crate::{
     log::Vote,
     member::node_id,
     raft::Raft,
+    read_index::Freshness,
     single_node,
 };
 
@@ -179,21 +180,27 @@ impl Checkups {
         state.empty_start = None;
     }
 
-    /// False for a node that has started with an empty folder, until the leader has said that it is
-    /// no voter. A deposed leader could make a majority with a voter that has forgotten its vote.
+    /// False for a node that has started with an empty folder, until a leader whom a majority
+    /// confirms does not count it as a voter. A deposed leader could make a majority with a voter
+    /// that has forgotten its vote, or not know that it is one.
     pub(crate) async fn may_follow_when_empty(&self, leader: Vote) -> bool {
         if !self.condition.is_empty_and_unheard() {
             return true;
         }
 
         let rpc = self.mesh.rpc();
-        let answer: Result<Checkup, _> =
-            rpc.call(node_id(leader.node), Service::Checkup, &(), ANSWER_WITHIN).await;
-        match answer {
-            Ok(answer) => !answer.voters.iter().flatten().any(|voter| *voter == self.mesh.node()),
-            // Programs up to 0.3.0 close the stream.
-            Err(error) => !matches!(error, LinkError::Timeout),
+        let leader = node_id(leader.node);
+        // Programs up to 0.3.0 give no answer to this.
+        let checkup: Result<Checkup, _> =
+            rpc.call(leader, Service::Checkup, &(), ANSWER_WITHIN).await;
+        let is_me = |voter: &NodeId| *voter == self.mesh.node();
+        if checkup.is_ok_and(|checkup| checkup.voters.iter().flatten().any(is_me)) {
+            return false;
         }
+
+        let read_index: Result<Option<u64>, _> =
+            rpc.call(leader, Service::ReadIndex, &Freshness::Linearizable, ANSWER_WITHIN).await;
+        matches!(read_index, Ok(Some(_)))
     }
 
     /// Whether the others count a node as a voter that has started with an empty folder.

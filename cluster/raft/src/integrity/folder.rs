@@ -72,7 +72,15 @@ impl<'a> Parts<'a> {
     fn open(config: &'a Config) -> Result<Self, StartError> {
         let lock = log::lock(&log_dir(config))?;
         let snapshots = Snapshots::open(&config.dir.join("snapshot"))?;
-        let has_last_copy = Marker::read(&config.dir)? == Marker::LostByCluster;
+        let has_last_copy = match Marker::read(&config.dir) {
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                return Err(StartError::Unmendable {
+                    what: error.to_string(),
+                    remedy: MARKER_REMEDY,
+                });
+            }
+            marker => marker? == Marker::LostByCluster,
+        };
         let had_store = Store::exists(&store_dir(config))?;
 
         // Each reads for a while.
@@ -396,6 +404,7 @@ impl<'a> Parts<'a> {
     }
 }
 
+const MARKER_REMEDY: &str = "It may have said that this node has the last copy of some writes. Keep a copy of the data folder, and replace the node.";
 const LOST_LOG_REMEDY: &str = "Put the right files back, or restore a backup. To go on from the rows instead, which may lack the last seconds before the node stopped, start it once with `--accept-lost-log`";
 
 fn only_member(header: &Header) -> Option<NodeId> {

@@ -12,7 +12,7 @@ use tokio::time::{interval, timeout};
 
 use crate::harness::{List, Node, PATIENCE, Site, agree, check, copy_dir, run, write};
 
-async fn until(what: &str, is_so: impl Fn() -> bool) {
+pub(crate) async fn until(what: &str, is_so: impl Fn() -> bool) {
     let mut ticks = interval(Duration::from_millis(20));
     let waited = timeout(PATIENCE, async {
         while !is_so() {
@@ -294,4 +294,8 @@ async fn the_last_node_with_writes_that_an_old_majority_has_lost_keeps_them_and_
     fs::remove_dir_all(site.path(1).join("log")).unwrap();
     let words = refusal(site.config(1, Start::Bootstrap)).await;
     assert!(words.contains("writes that the cluster has lost"), "{words}");
+
+    fs::write(site.path(1).join("recovering"), "lost-by-clustEr\n").unwrap();
+    let words = refusal(site.config(1, Start::Bootstrap)).await;
+    assert!(words.contains("recovering is damaged"), "{words}");
 }
