@@ -182,6 +182,9 @@ pub(crate) struct BackupReport {
     pub(crate) cluster: String,
     /// The last log entry in it.
     pub(crate) index: u64,
+    /// The sum over its rows, in hexadecimal.
+    #[serde(default)]
+    pub(crate) sum: String,
 }
 
 /// Some recordings in the bucket of `live.store`, by name.

@@ -1,5 +1,7 @@
 //! The last backup that was stored. Only the command that made it knows, so it reports it.
 
+use alloc::vec::Vec;
+
 use proto::{error::NodeError, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
@@ -7,8 +9,8 @@ use crate::{Domain, Table, Transaction};
 
 /// One row.
 const LAST: Table<StoredBackup> = Table::of::<Backups>(0);
-/// The last entries of the newest backups, by those.
-const RECORDED: Table<u64> = Table::of::<Backups>(1);
+/// The newest backups, by index and sum.
+const RECORDED: Table<BackupMark> = Table::of::<Backups>(1);
 /// Hourly backups to one location leave room for a monthly one to another.
 const RECORDED_MAX: usize = 1_024;
 
@@ -24,11 +26,31 @@ pub struct StoredBackup {
     pub index: u64,
 }
 
+/// Tells a backup from those of a clone, whose log may be just as long.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupMark {
+    /// The last log entry in it.
+    pub index: u64,
+    /// The sum over its rows.
+    pub sum: u64,
+}
+
+impl BackupMark {
+    fn key(self) -> Vec<u8> {
+        [self.index, self.sum].map(u64::to_be_bytes).concat()
+    }
+}
+
 /// A command about backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
     /// Remembers a backup, unless one that goes further is known.
-    Record(StoredBackup),
+    Record {
+        /// Its time and its last entry.
+        backup: StoredBackup,
+        /// The sum over its rows.
+        sum: u64,
+    },
 }
 
 /// The domain of backups.
@@ -46,11 +68,12 @@ impl Domain for Backups {
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command::Record(backup) = command;
-        RECORDED.put(tx, &backup.index.to_be_bytes(), &backup.index);
+        let Command::Record { backup, sum } = command;
+        let mark = BackupMark { index: backup.index, sum };
+        RECORDED.put(tx, &mark.key(), &mark);
         let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
         if let Some(oldest) = recorded.first().filter(|_| recorded.len() > RECORDED_MAX) {
-            RECORDED.remove(tx, &oldest.to_be_bytes());
+            RECORDED.remove(tx, &oldest.key());
         }
 
         if tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
@@ -61,12 +84,13 @@ impl Domain for Backups {
     }
 }
 
-/// Whether the backup that ends at this entry is part of this history, or too old to tell.
+/// Whether a backup is part of this history, or too old to tell.
 #[must_use]
-pub fn has_recorded(rows: &dyn View, index: u64) -> bool {
+pub fn has_recorded(rows: &dyn View, backup: BackupMark) -> bool {
     let recorded = RECORDED.list(rows, &[], RECORDED_MAX);
-    let is_forgotten = recorded.len() == RECORDED_MAX && recorded.first() > Some(&index);
-    is_forgotten || recorded.contains(&index)
+    let is_forgotten =
+        recorded.len() == RECORDED_MAX && recorded.iter().all(|kept| kept.index > backup.index);
+    is_forgotten || recorded.contains(&backup)
 }
 
 pub(crate) fn last(rows: &dyn View) -> Option<StoredBackup> {
@@ -75,7 +99,7 @@ pub(crate) fn last(rows: &dyn View) -> Option<StoredBackup> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Backups, Command, LogTime, RECORDED_MAX, StoredBackup, has_recorded};
+    use super::{BackupMark, Backups, Command, LogTime, RECORDED_MAX, StoredBackup, has_recorded};
     use crate::{State, tests::Replica};
 
     #[test]
@@ -84,7 +108,7 @@ mod tests {
         let backups = [(1, 10), (2, 30), (3, 20)];
         let backups = backups.map(|(at, index)| StoredBackup { at: LogTime(at), index });
         for backup in backups {
-            replica.apply::<Backups>(&Command::Record(backup)).unwrap();
+            replica.apply::<Backups>(&Command::Record { backup, sum: 7 }).unwrap();
         }
         assert_eq!(State::read(&replica.rows).unwrap().last_backup, Some(backups[1]));
     }
@@ -94,14 +118,17 @@ mod tests {
         let mut replica = Replica::default();
         let record = |replica: &mut Replica, index| {
             let backup = StoredBackup { at: LogTime(1), index };
-            replica.apply::<Backups>(&Command::Record(backup)).unwrap();
+            replica.apply::<Backups>(&Command::Record { backup, sum: 7 }).unwrap();
         };
         record(&mut replica, 10);
         record(&mut replica, 30);
-        let recorded = [5, 10, 20, 30, 40].map(|index| has_recorded(&replica.rows, index));
+        let knows =
+            |replica: &Replica, index| has_recorded(&replica.rows, BackupMark { index, sum: 7 });
+        let recorded = [5, 10, 20, 30, 40].map(|index| knows(&replica, index));
         assert_eq!(recorded, [false, true, false, true, false]);
+        assert!(!has_recorded(&replica.rows, BackupMark { index: 30, sum: 8 }));
 
         (100..).take(RECORDED_MAX).for_each(|index| record(&mut replica, index));
-        assert!(has_recorded(&replica.rows, 20) && !has_recorded(&replica.rows, 5_000));
+        assert!(knows(&replica, 20) && !knows(&replica, 5_000));
     }
 }

@@ -148,15 +148,18 @@ async fn write_locked(
     if rows.is_unconfirmed {
         return Ok(());
     }
-    if let Some(retention) = options.retention {
-        prune(location, lock, &name, retention).await?;
-    }
+
+    // Under the old receipt, a copy of the cluster that was made since would pass for it.
     let recorded = async {
         report(target, &rows.position).await?;
         receipt::write(location, &rows.position).await
     };
     if let Err(error) = recorded.await {
-        warn(&format!("the backup is stored, but that was not recorded: {error:#}"));
+        warn(&format!(
+            "the backup is stored, but not recorded, so no older one is deleted: {error:#}"
+        ));
+    } else if let Some(retention) = options.retention {
+        prune(location, lock, &name, retention).await?;
     }
     Ok(())
 }
@@ -306,7 +309,8 @@ async fn encode_rows(rows: &Rows, encoder: &Encoder, into: &LocalFile) -> anyhow
 /// Tells the cluster that it has a backup. Below feature level 5 it has no id, and keeps no record.
 async fn report(target: &Client, position: &Position) -> anyhow::Result<()> {
     let Some(cluster) = position.cluster.clone() else { return Ok(()) };
-    let body = serde_json::to_vec(&BackupReport { cluster, index: position.index })?;
+    let report = BackupReport { cluster, index: position.index, sum: position.sum.clone() };
+    let body = serde_json::to_vec(&report)?;
     target.ask(Method::POST, "/v1/backup/stored", Some(body), Some(ANSWER_WITHIN)).await?;
     Ok(())
 }

@@ -16,7 +16,7 @@ pub(super) struct Position {
     /// The last entry of the log.
     pub(super) index: u64,
     /// The sum over the rows, in hexadecimal.
-    sum: String,
+    pub(super) sum: String,
 }
 
 /// Why a backup does not continue an earlier one.
@@ -86,7 +86,7 @@ pub(super) mod tests {
 
     pub(in crate::backup) fn at(cluster: Option<&str>, index: u64) -> Position {
         let cluster = cluster.map(Into::into);
-        Position { cluster, restored_from: [].into(), index, sum: String::new() }
+        Position { cluster, restored_from: [].into(), index, sum: "0".to_owned() }
     }
 
     #[test]

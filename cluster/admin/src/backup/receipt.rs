@@ -6,17 +6,19 @@
 use std::io::{self, Read as _};
 
 use anyhow::{Context as _, ensure};
-use state_machine::backups;
+use state_machine::backups::{self, BackupMark};
 
 use super::{location::Location, position::Position, rows::Rows};
 
-/// In the location: the cluster's id, and the last entry of the backup that it has recorded.
+/// In the location: the cluster's id, and the last entry and the sum of the backup that it has
+/// recorded.
 const RECEIPT: &str = "last-recorded";
 
 /// Notes that the cluster has recorded a backup.
 pub(super) async fn write(location: &Location, backup: &Position) -> anyhow::Result<()> {
     let Some(cluster) = &backup.cluster else { return Ok(()) };
-    location.put_bytes(RECEIPT, format!("{cluster} {}\n", backup.index).as_bytes()).await
+    let text = format!("{cluster} {} {}\n", backup.index, backup.sum);
+    location.put_bytes(RECEIPT, text.as_bytes()).await
 }
 
 /// Refuses the rows of a cluster that has not recorded the backup which the location has noted.
@@ -33,8 +35,11 @@ pub(super) async fn check(location: &Location, rows: &Rows) -> anyhow::Result<()
     Ok(())
 }
 
-/// The last entry of the noted backup, if that is one of this cluster's id.
-pub(super) async fn read(location: &Location, own: &Position) -> anyhow::Result<Option<u64>> {
+/// The noted backup, if that is one of this cluster's id.
+pub(super) async fn read(
+    location: &Location,
+    own: &Position,
+) -> anyhow::Result<Option<BackupMark>> {
     let shown = location.show(RECEIPT);
     let mut file = match location.open(RECEIPT).await {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -47,7 +52,10 @@ pub(super) async fn read(location: &Location, own: &Position) -> anyhow::Result<
     let bytes = read.await?.with_context(|| format!("reading {shown}"))?;
 
     let text = String::from_utf8_lossy(&bytes);
-    let noted = text.trim().split_once(' ');
-    let noted = noted.filter(|(cluster, _)| Some(*cluster) == own.cluster.as_deref());
-    Ok(noted.and_then(|(_, index)| index.parse().ok()))
+    let [cluster, index, sum] = text.split_whitespace().collect::<Vec<_>>()[..] else {
+        return Ok(None);
+    };
+    let noted = index.parse().ok().zip(u64::from_str_radix(sum, 16).ok());
+    let noted = noted.filter(|_| Some(cluster) == own.cluster.as_deref());
+    Ok(noted.map(|(index, sum)| BackupMark { index, sum }))
 }

@@ -12,7 +12,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
-use state_machine::blobs::Place;
+use state_machine::{blobs::Place, objects::Collection};
 use storage_io::{Bucket, disk};
 use storage_store::{Part, PartName, Settings, VolumeSettings, copy_path};
 
@@ -58,11 +58,14 @@ pub struct Restoration {
 pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let source = Source::find(given, &into.identities).await?;
     // The node would take the backup's files for its own, and delete those that it does not need.
-    anyhow::ensure!(
-        !into.data.join("rows").is_dir(),
-        "{} is a folder of backups: restore into another one",
-        into.data.display()
-    );
+    let folders = Collection::ALL.map(|collection| into.store.volume(collection).folder.parent());
+    for folder in folders.into_iter().flatten().chain([into.data.as_path()]) {
+        ensure!(
+            !folder.join("rows").is_dir(),
+            "{} is a folder of backups: give the node folders outside it",
+            folder.display()
+        );
+    }
     if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
         return Err(StartError::NotEmpty(into.log)).context("restoring");
     }

@@ -235,12 +235,25 @@ async fn a_location_notes_the_last_recorded_backup_for_its_cluster_alone() {
     let vault = Vault::new();
     vault.add(1, &[]).await;
     let noted = async |cluster| {
-        super::receipt::read(&vault.location, &at(Some(cluster), 90)).await.unwrap()
+        let noted = super::receipt::read(&vault.location, &at(Some(cluster), 90)).await.unwrap();
+        noted.map(|backup| backup.index)
     };
     assert_eq!(noted("a").await, None);
 
     super::receipt::write(&vault.location, &at(Some("a"), 7)).await.unwrap();
     assert_eq!([noted("a").await, noted("b").await], [Some(7), None]);
+}
+
+#[tokio::test]
+async fn a_location_in_which_a_node_keeps_its_own_files_is_refused() {
+    for stamp in ["files/node", "library/cluster", "uploaded/live/.stoa-cluster"] {
+        let vault = Vault::new();
+        vault.location.put_bytes(stamp, b"1").await.unwrap();
+        let catalog = Catalog::read(&vault.location).await.unwrap();
+
+        let writer = Writer::new(&vault.location, &catalog, &vault.encoder).await;
+        assert!(writer.err().unwrap().to_string().contains(stamp));
+    }
 }
 
 #[tokio::test]

@@ -17,6 +17,9 @@ use super::{
     uploaded::UPLOADED,
 };
 
+/// The files by which a node marks a folder or a bucket as its own.
+const STAMPS: [&str; 3] = ["node", "cluster", ".stoa-cluster"];
+
 /// A locked location, and how new files in it are encoded.
 pub(super) struct Writer<'a> {
     pub(super) location: &'a Location,
@@ -117,10 +120,21 @@ async fn recorded_sizes(
 }
 
 /// The keys and sizes of all that lies where shared files do.
+///
+/// # Errors
+/// Also if a node keeps its own files there. They would pass for copies, go when users delete them,
+/// and be pruned.
 pub(super) async fn list_shared(location: &Location) -> anyhow::Result<BTreeMap<String, u64>> {
-    let mut files = location.list(UPLOADED).await?;
-    for collection in Collection::ALL {
-        files.extend(location.list(&format!("{}/stored", collection.name())).await?);
+    let mut files = BTreeMap::new();
+    for folder in Collection::ALL.map(Collection::name).into_iter().chain([UPLOADED]) {
+        files.extend(location.list(folder).await?);
     }
+
+    let is_stamp = |key: &&String| key.rsplit('/').next().is_some_and(|it| STAMPS.contains(&it));
+    if let Some(stamp) = files.keys().find(is_stamp) {
+        let stamp = location.show(stamp);
+        anyhow::bail!("a node keeps its own files beside {stamp}: back up to another location");
+    }
+    files.retain(|key, _| key.starts_with(UPLOADED) || key.split('/').nth(1) == Some("stored"));
     Ok(files)
 }
