@@ -5,6 +5,7 @@
 
 use platform_auth::{
     Claims, INVITED_CLAIM, LEEWAY_S, REMINDS_CLAIM, Token, VideoGrant, WATCHES_CLAIM,
+    lineage::Lineage, viewing,
 };
 use platform_http::{Error, has_claim};
 use proto::{id::RoomName, room::command::RevokedTokens};
@@ -101,5 +102,7 @@ pub(crate) fn admission(
         nbf: invitation.token.issued_at_s(),
         ..Token::join(identity.as_str(), room.as_str(), expires_at_s)
     };
-    Ok(invitation.token.lineage().iter().fold(token, Token::with_lineage))
+    let broadcast = viewing::broadcast_of(pass);
+    let lineage = invitation.token.lineage().map(|lineage| Lineage { broadcast, ..lineage });
+    Ok(lineage.iter().fold(token, Token::with_lineage))
 }

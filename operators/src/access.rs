@@ -131,6 +131,14 @@ const MODERATOR: &[(&str, Grants)] = &[
     ("RoomService/RemoveParticipant", EVERY_ROOM),
 ];
 
+/// Whether a request would do something that others take for a user's own doing. Reading and ending
+/// logins use `as` only to name the account.
+pub(crate) fn acts_in_users_name(action: &str, query: Option<&str>) -> bool {
+    let only_names = action.starts_with("GET ") || action.starts_with("DELETE /v1/sessions");
+    let pairs = platform_http::rest::pairs(query).unwrap_or_default();
+    !only_names && pairs.iter().any(|(name, _)| name == "as")
+}
+
 /// The name of what a request asks for: its method and route, or a method of the server API, as
 /// `RoomService/DeleteRoom`. `None`: it is not for the API, but for media, a socket or a page.
 pub(crate) fn action(parts: &Parts) -> Option<String> {

@@ -120,6 +120,11 @@ fn admit(
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }
 
+    if role < Role::Admin && access::acts_in_users_name(action, parts.uri.query()) {
+        let message = "as: acting in a user's name needs the role admin";
+        return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
+    }
+
     let expires_at_s = shared.api.clock.now().as_secs() + STAND_IN_VALID_S;
     let with = |grants| stand_in(&signed_in.operator.name, grants, rights_since_s, expires_at_s);
     let mut token = with(access::ADMIN_GRANTS);

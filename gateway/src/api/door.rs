@@ -23,13 +23,15 @@ const RENEW_AFTER: Duration = Duration::from_secs(25);
 const KNOCKS_PER_MINUTE_MAX: u32 = 180;
 
 /// What a room's door says to one person.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Standing {
+#[derive(Clone, Debug)]
+pub(crate) struct DoorDecision {
     pub(crate) verdict: Verdict,
     /// A host has let them in, as opposed to a door that is open to all.
     pub(crate) is_admitted: bool,
     /// They may send no sound.
     pub(crate) is_muted: bool,
+    /// The name that they had when they lost the right to change it.
+    pub(crate) fixed_name: Option<String>,
 }
 
 impl GatewayState {
@@ -42,13 +44,13 @@ impl GatewayState {
         grant: &mut Grant,
         address: IpAddr,
     ) -> Result<(), Error> {
-        let standing = self.standing(room, identity, passes_as_host(grant)).await?;
-        self.keep_waiting(room, identity, &grant.name, standing.verdict, address).await?;
-        if standing.is_muted {
+        let decision = self.ask_door(room, identity, passes_as_host(grant)).await?;
+        self.keep_waiting(room, identity, &grant.name, decision.verdict, address).await?;
+        if decision.is_muted {
             grant.permission = doors::without_sound(&grant.permission);
         }
 
-        let code = match standing.verdict {
+        let code = match decision.verdict {
             Verdict::Enter => return Ok(()),
             Verdict::Wait { .. } => {
                 let retry = Retry::After(ASK_AGAIN_AFTER);
@@ -61,32 +63,41 @@ impl GatewayState {
     }
 
     /// Asks a room's door. A room without one costs no read, and no round trip to the leader.
-    pub(crate) async fn standing(
+    pub(crate) async fn ask_door(
         &self,
         room: &RoomName,
         identity: &Identity,
         is_host: bool,
-    ) -> Result<Standing, Error> {
+    ) -> Result<DoorDecision, Error> {
         if self.log.state().doors.of(room).is_some() {
             // The host may have decided at another node.
             self.log.try_catch_up().await;
         }
         let state = self.log.state();
         let Some(door) = state.doors.of(room).cloned() else {
-            return Ok(Standing { verdict: Verdict::Enter, is_admitted: false, is_muted: false });
+            return Ok(DoorDecision {
+                verdict: Verdict::Enter,
+                is_admitted: false,
+                is_muted: false,
+                fixed_name: None,
+            });
         };
 
         let identity = identity.clone();
         let now = self.log.log_time();
-        let standing = self.log.read(move |rows| {
+        let decision = self.log.read(move |rows| {
             let visitor = doors::visitor(rows, &door, &identity);
-            Standing {
+            let changed =
+                state.standing(&door.room, &identity).and_then(|own| own.permission.as_ref());
+            let may_rename = changed.is_none_or(|permission| permission.can_update_metadata);
+            DoorDecision {
                 verdict: doors::verdict(&state, rows, now, &door, &identity, is_host),
                 is_admitted: visitor.admission == Admission::Admitted,
                 is_muted: visitor.muted,
+                fixed_name: (!may_rename).then_some(visitor.name),
             }
         });
-        Ok(standing.await?)
+        Ok(decision.await?)
     }
 
     /// Gives somebody who must wait a place on the waiting list, or renews it.

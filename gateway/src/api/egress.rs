@@ -16,10 +16,14 @@ use proto::{
 use rooms_signal::streams::StreamClient;
 use state_machine::{
     egress::{Egresses, KEPT_OF_MEETING_MAX},
-    shares::{ByUser, ParticipantEgresses},
+    shares::ParticipantEgresses,
 };
 
-use super::{GatewayState, recording_names::may_pass_for_another_stream, shares::user_of};
+use super::{
+    GatewayState,
+    recording_names::may_pass_for_another_stream,
+    shares::{by_user, user_of},
+};
 
 /// Most attempts of an unversioned update that conflicts with concurrent ones.
 const CHANGES_MAX: u32 = 8;
@@ -156,7 +160,7 @@ impl GatewayState {
         };
 
         let command = Command { egress: id, action: Action::Start(start) };
-        let started = self.submit::<ParticipantEgresses>(&ByUser { user, command }).await?;
+        let started = self.submit::<ParticipantEgresses>(&by_user(caller, user, command)).await?;
         Ok(*started.ok_or(Error::NotFound)?)
     }
 

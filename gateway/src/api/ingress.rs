@@ -14,13 +14,13 @@ use proto::{
 use reqwest::Url;
 use state_machine::{
     ingress::Ingresses,
-    shares::{ByUser, ParticipantIngresses, check_ingress_of_participant},
+    shares::{ParticipantIngresses, check_ingress_of_participant},
 };
 
 use super::{
     GatewayState,
     egress::{Host, minted},
-    shares::user_of,
+    shares::{by_user, user_of},
 };
 
 /// An id made of 96 bits that are random, or that come of an idempotency key.
@@ -63,7 +63,7 @@ impl GatewayState {
     ) -> Result<Option<Box<Ingress>>, Error> {
         let Some(user) = user_of(caller) else { return self.submit::<Ingresses>(&command).await };
         if self.log.level() >= Level::RELEASE_0_4 {
-            return self.submit::<ParticipantIngresses>(&ByUser { user, command }).await;
+            return self.submit::<ParticipantIngresses>(&by_user(caller, user, command)).await;
         }
 
         // Older nodes know no shares, so requests that are in flight together can exceed them.

@@ -65,7 +65,7 @@ pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<Gateway
 }
 
 fn per_key(caller: &Caller, limits: &Limits) -> (String, u32) {
-    (format!("ingresses of {}", caller.namespace()), limits.rest_backend_per_second)
+    (format!("ingresses of {}", caller.rate_limit_owner()), limits.rest_backend_per_second)
 }
 
 /// A request whose token allows ingresses of its room.

@@ -215,13 +215,24 @@ impl Chat {
         });
     }
 
+    /// Ends what no event has ended: a link expires silently, and a snapshot skips events.
+    pub(crate) fn check_room_tokens(&self, session: u128) {
+        let has_ended = |token: &Claims| self.right_in_live_chat(token) == TokenRight::Ended;
+        self.live(|live| live.end_lapsed(Instant::now(), session, has_ended));
+    }
+
     /// What the token of a participant is good for now.
     pub(crate) fn right_in_live_chat(&self, token: &Claims) -> TokenRight {
-        match self.shared.authenticator.current_permission(token) {
-            Ok(permission) if permission.can_publish_data => TokenRight::Write,
-            Ok(_) => TokenRight::Read,
-            Err(_) => TokenRight::Ended,
-        }
+        let Ok(of_token) = self.shared.authenticator.current_permission(token) else {
+            return TokenRight::Ended;
+        };
+
+        // A host may have changed what a back end's token says, for as long as its bearer stays.
+        let state = self.shared.log.state();
+        let bearer = token.grant.room.as_ref().zip(token.identity.as_ref());
+        let participant = bearer.and_then(|(room, bearer)| state.rooms.participant(room, bearer));
+        let permission = participant.map_or(&of_token, |participant| &participant.permission);
+        if permission.can_publish_data { TokenRight::Write } else { TokenRight::Read }
     }
 
     /// Whether a live chat belongs to a call and requires its room token.

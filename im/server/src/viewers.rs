@@ -83,6 +83,9 @@ impl Chat {
                     self.end_passes(&egress.room, |pass| {
                         pass.broadcast.as_ref() == Some(&egress.id)
                     });
+                    // Invited viewers who have not joined hold tokens for the room.
+                    let right_of = |token: &Claims| Some(self.right_in_live_chat(token));
+                    self.live(|live| live.follow_rights(Instant::now(), &egress.room, right_of));
                 }
             }
             Update::Gap => {

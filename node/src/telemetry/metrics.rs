@@ -107,6 +107,7 @@ impl Metrics {
         collect_webhooks(&mut scrape, webhooks);
         let backed_up_at = log.state().last_backup.map_or(0, |backup| backup.at.as_secs());
         scrape.count("stoa_backup_last_success_timestamp_seconds", &[], backed_up_at);
+        scrape.count("stoa_meeting_standings", &[], log.state().standings.count() as u64);
         self.collect_faults(&mut scrape);
         scrape.zero_missing_counters();
         scrape.to_string()

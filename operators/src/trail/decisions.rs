@@ -29,6 +29,7 @@ const DECISIONS: &[&str] = &[
     "locked",
     "muted",
     "on",
+    "onAir",
     "open",
     "out",
     "pinned",

@@ -33,6 +33,8 @@ const PRIVATE_READS: &[&str] = &[
     "GET /v1/recordings/{name}",
     "GET /v1/reports",
     "GET /v1/rooms/{room}/board/",
+    "GET /v1/rooms/{room}/egress",
+    "GET /v1/rooms/{room}/live",
     "GET /v1/scheduled",
     "GET /v1/search",
     "GET /v1/sms/messages",

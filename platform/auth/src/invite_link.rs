@@ -123,12 +123,17 @@ pub fn came_by_link(host: &Claims) -> bool {
 }
 
 /// Until when the links that a caller makes may last. A participant's links end with its own right
-/// to enter.
+/// to enter. The token of a link's host counts only in the call, or links and tokens could prolong
+/// each other unseen.
 #[must_use]
-pub fn latest_expiry_s(maker: &Claims) -> u64 {
+pub fn latest_expiry_s(maker: &Claims, is_in_call: bool) -> u64 {
     if !maker.grant.room_join {
         return u64::MAX;
     }
     let of_own_link = maker.token.other.get(LINK_EXPIRY_CLAIM).and_then(Value::as_u64);
-    of_own_link.map_or(maker.expires_at_s, |link_s| link_s.max(maker.expires_at_s))
+    match of_own_link {
+        Some(link_s) if is_in_call => link_s.max(maker.expires_at_s),
+        Some(link_s) => link_s,
+        None => maker.expires_at_s,
+    }
 }

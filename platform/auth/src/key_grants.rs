@@ -12,7 +12,7 @@ pub const WATCHES_CLAIM: &str = "watches";
 pub const INVITED_CLAIM: &str = "invited";
 /// The claim of a viewer who may ask to be told when a stream begins.
 pub const REMINDS_CLAIM: &str = "reminds";
-const LIBRARY_CLAIM: &str = "library";
+pub(crate) const LIBRARY_CLAIM: &str = "library";
 
 /// A grant that an API key may be allowed to sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

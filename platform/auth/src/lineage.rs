@@ -1,6 +1,9 @@
 //! What a token that Stoa has signed for a meeting was derived from. It ends with any of that.
 
-use proto::{id::Identity, time::LogTime};
+use proto::{
+    id::{EgressId, Identity},
+    time::LogTime,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::Token;
@@ -25,6 +28,9 @@ pub struct Lineage {
     /// When the link that gave it expires, in seconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link_exp: Option<u64>,
+    /// The broadcast from whose audience its bearer was invited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broadcast: Option<EgressId>,
     /// The operator who made the first link in the console.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator: Option<OperatorSource>,

@@ -124,6 +124,7 @@ fn a_claim_that_is_written_twice_grants_the_less_or_is_refused() {
 
     let refusal = verify_written(br#""video":{"room":"a","Room":"b"}"#).unwrap_err();
     assert_eq!(refusal, AuthError::Claim("room is given twice, with different values".into()));
+    assert!(verify_written(br#""library":"read","library":"admin""#).is_err());
 }
 
 #[test]

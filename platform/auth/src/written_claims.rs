@@ -12,7 +12,7 @@ use serde::{
 };
 use serde_json::{Map, Number, Value, map::Entry};
 
-use super::{AuthError, Token, invalid_claim};
+use super::{AuthError, Token, invalid_claim, key_grants::LIBRARY_CLAIM};
 
 /// LiveKit's claims that mean something here. Stoa's own have one spelling.
 const TOKEN_CLAIMS: &[&str] = &[
@@ -137,7 +137,8 @@ fn insert(
 
 /// Of two values of one claim, that which grants no more than the other.
 fn lesser_claim(name: &str, earlier: Value, later: Value) -> Result<Value, AuthError> {
-    let is_livekits = TOKEN_CLAIMS.contains(&name) || VIDEO_CLAIMS.contains(&name);
+    let is_known =
+        TOKEN_CLAIMS.contains(&name) || VIDEO_CLAIMS.contains(&name) || name == LIBRARY_CLAIM;
     match (name, &earlier, &later) {
         _ if earlier == later => Ok(later),
         (_, Value::Bool(_), _) | (_, _, Value::Bool(_)) => Ok(Value::Bool(false)),
@@ -148,7 +149,7 @@ fn lesser_claim(name: &str, earlier: Value, later: Value) -> Result<Value, AuthE
             Ok(if earlier.as_f64() < later.as_f64() { earlier } else { later })
         }
         ("name" | "metadata" | "attributes", ..) => Ok(later),
-        _ if !is_livekits => Ok(later),
+        _ if !is_known => Ok(later),
         _ => Err(AuthError::Claim(format!("{name} is given twice, with different values"))),
     }
 }

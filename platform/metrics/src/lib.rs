@@ -160,6 +160,7 @@ metrics! {
         Counter stoa_gateway_sockets_slow_total() "Signalling sockets that did not drain."
         Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
         Counter stoa_gateway_joins_refused_total() "Joins refused for token or state."
+        Gauge stoa_meeting_standings() "People and links whose visit or removal the cluster remembers. From 131 072 on, it notes no further visits."
         Counter stoa_doors_refused_total() "Changes of a lock, a waiting room or breakout rooms that a limit refused."
         Counter stoa_gateway_resumes_total() "Attempts to resume a session after its signalling broke."
         Counter stoa_gateway_forwards_total(outcome) "Requests for a session on another node."

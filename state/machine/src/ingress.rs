@@ -21,6 +21,7 @@ use crate::{
     outbox,
     rooms::{RoomEvent, Rooms},
     snapshot::{self, INGRESS},
+    standings::Derivation,
     stream_bans,
 };
 
@@ -113,6 +114,34 @@ pub(crate) fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) 
     let of_participants =
         of_rooms.filter(|one| INGRESS_MAKERS.maker_of(tx, one.id.as_str()).is_some());
     let ids: Vec<IngressId> = of_participants.map(|one| one.id.clone()).collect();
+    delete_all(tx, ids);
+}
+
+/// Deletes the ingresses of a meeting that were made with a token which an ending has reached.
+/// Their keys would pass any door.
+pub(crate) fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    let has_maker_ended = |id: &IngressId| {
+        let maker = INGRESS_MAKERS.maker_of(tx, id.as_str());
+        let lineage = INGRESS_MAKERS.lineage_of(tx, id.as_str());
+        maker.zip(lineage).is_some_and(|(maker, lineage)| {
+            // A key is meant to outlast the expiry of a link.
+            let derivation = Derivation {
+                seen: lineage.seen,
+                sources: &lineage.sources,
+                has_operator_ended: false,
+                has_offer_lapsed: false,
+            };
+            tx.state().check_derivation(meeting, &maker.identity, derivation).is_err()
+        })
+    };
+    let all = tx.state().ingresses.ingresses();
+    let of_meeting = all.filter(|one| one.guest.room.shares_meeting_with(meeting));
+    let ids: Vec<IngressId> =
+        of_meeting.map(|one| one.id.clone()).filter(has_maker_ended).collect();
+    delete_all(tx, ids);
+}
+
+fn delete_all(tx: &mut Transaction<'_>, ids: Vec<IngressId>) {
     for ingress in ids {
         // Never rejected: the ingress exists.
         let _ = Ingresses::apply(tx, Command { ingress, action: Action::Delete });

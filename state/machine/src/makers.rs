@@ -3,7 +3,7 @@
 
 use alloc::{string::String, vec::Vec};
 
-use proto::{id::Identity, store::View};
+use proto::{id::Identity, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
 use crate::{Table, Transaction, key};
@@ -27,6 +27,15 @@ pub struct User {
     pub identity: Identity,
 }
 
+/// Through whom the maker of an ingress came, if Stoa has signed their token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MakerLineage {
+    /// As in [`Derivation`](crate::standings::Derivation).
+    pub seen: LogTime,
+    /// The same.
+    pub sources: Vec<Identity>,
+}
+
 impl User {
     fn key(&self) -> Vec<u8> {
         key(&[&self.api_key, self.identity.as_str()])
@@ -39,11 +48,17 @@ pub(crate) struct Makers {
     users: Table<User>,
     /// By user and id.
     ids: Table<String>,
+    /// By id.
+    lineages: Table<MakerLineage>,
 }
 
 impl Makers {
     const fn with_tag(tag: u8) -> Self {
-        Self { users: Table::with_tag(tag, 0), ids: Table::with_tag(tag, 1) }
+        Self {
+            users: Table::with_tag(tag, 0),
+            ids: Table::with_tag(tag, 1),
+            lineages: Table::with_tag(tag, 2),
+        }
     }
 
     pub(crate) fn maker_of(&self, rows: &dyn View, id: &str) -> Option<User> {
@@ -60,9 +75,23 @@ impl Makers {
         self.ids.put(tx, &[user.key().as_slice(), id.as_bytes()].concat(), &id.into());
     }
 
+    pub(crate) fn lineage_of(&self, rows: &dyn View, id: &str) -> Option<MakerLineage> {
+        self.lineages.get(rows, id.as_bytes())
+    }
+
+    pub(crate) fn record_lineage(
+        &self,
+        tx: &mut Transaction<'_>,
+        id: &str,
+        lineage: &MakerLineage,
+    ) {
+        self.lineages.put(tx, id.as_bytes(), lineage);
+    }
+
     pub(crate) fn forget(&self, tx: &mut Transaction<'_>, id: &str) {
         let Some(user) = self.maker_of(tx, id) else { return };
         self.users.remove(tx, id.as_bytes());
+        self.lineages.remove(tx, id.as_bytes());
         self.ids.remove(tx, &[user.key().as_slice(), id.as_bytes()].concat());
     }
 }

@@ -126,6 +126,12 @@ impl StandingTable {
         self.last_ending
     }
 
+    /// The number of standings in all meetings, of at most [`STANDINGS_MAX`].
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.expiries.size()
+    }
+
     /// Whether a standing exists, or there is room for it.
     pub(crate) fn has_room(&self, meeting: &RoomName, identity: &Identity, share: Share) -> bool {
         let eighths = match share {
@@ -138,8 +144,7 @@ impl StandingTable {
         let of_all_max = if has_reserve { STANDINGS_MAX } else { STANDINGS_MAX / 8 * eighths };
 
         self.get(meeting, identity).is_some()
-            || (of_meeting < STANDINGS_OF_MEETING_MAX / 8 * eighths
-                && self.expiries.size() < of_all_max)
+            || (of_meeting < STANDINGS_OF_MEETING_MAX / 8 * eighths && self.count() < of_all_max)
     }
 
     fn insert(&mut self, standing: Standing) {
@@ -183,8 +188,8 @@ pub(crate) fn change(
         return;
     }
 
-    // A host may have made links, which depend on the visit.
-    let is_brief = share == Share::Visit && !identity.as_str().starts_with("host-");
+    // Links depend on the visit of their maker.
+    let is_brief = share == Share::Visit && !may_have_made_links(identity);
     let kept_for = if is_brief { VISIT_KEPT_FOR } else { KEPT_FOR };
     standing.kept_until = before.kept_until.max(tx.at + kept_for);
 
@@ -194,6 +199,11 @@ pub(crate) fn change(
         announce_change(tx, meeting, Some(identity));
     }
     save(tx, standing);
+}
+
+/// Whether somebody came by a hosts' link, and so may have passed their sources on.
+pub(crate) fn may_have_made_links(identity: &Identity) -> bool {
+    identity.as_str().starts_with("host-")
 }
 
 /// Has every node check again what is open with the tokens of one bearer, or of all.
@@ -234,8 +244,12 @@ pub(crate) fn keep_only_for(
 pub(crate) fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
     let Some(standings) = tx.state().standings.meetings.get(meeting).cloned() else { return };
     for before in standings.values() {
-        let standing =
+        let mut standing =
             Standing { is_kept_out: false, breakout: None, permission: None, ..before.clone() };
+        // What is left of a guest who was never put out is a visit.
+        if standing.ended_at.is_none() && !may_have_made_links(&standing.identity) {
+            standing.kept_until = standing.kept_until.min(tx.at + VISIT_KEPT_FOR);
+        }
         if standing != *before {
             save(tx, standing);
         }

@@ -39,8 +39,9 @@ pub struct Derivation<'a> {
     pub sources: &'a [Identity],
     /// The operator who made the first of them has lost that right.
     pub has_operator_ended: bool,
-    /// The link that gave it has expired.
-    pub has_link_expired: bool,
+    /// The link that gave it has expired, or the broadcast from which its bearer was invited is
+    /// over. That ends it unless they have joined.
+    pub has_offer_lapsed: bool,
 }
 
 /// Why a token no longer holds.
@@ -83,15 +84,12 @@ impl State {
     pub fn check_credential(&self, token: &RoomCredential<'_>) -> Result<(), Lapse> {
         let own = self.standing(token.room, token.identity);
         let is_revoked = self.revoked_tokens(token.room, token.identity).contains(&token.dates);
-        let has_ended = |derivation: Derivation<'_>| {
-            own.is_some_and(|own| own.ended_at > Some(derivation.seen))
-        };
-        if is_revoked || token.derivation.is_some_and(has_ended) {
+        if is_revoked {
             return Err(Lapse::Removed);
         }
 
-        if token.derivation.is_some_and(|derivation| self.has_source_ended(token, derivation)) {
-            return Err(Lapse::SourceEnded);
+        if let Some(derivation) = token.derivation {
+            self.check_derivation(token.room, token.identity, derivation)?;
         }
         if token.is_of_breakout_visit && !self.is_breakout_open(token, own) {
             return Err(Lapse::LeftBreakout);
@@ -102,24 +100,45 @@ impl State {
         Ok(())
     }
 
+    /// Judges what Stoa has derived for somebody.
+    pub(crate) fn check_derivation(
+        &self,
+        room: &RoomName,
+        bearer: &Identity,
+        derivation: Derivation<'_>,
+    ) -> Result<(), Lapse> {
+        if self.standing(room, bearer).is_some_and(|own| own.ended_at > Some(derivation.seen)) {
+            return Err(Lapse::Removed);
+        }
+        if self.has_source_ended(room, bearer, derivation) {
+            return Err(Lapse::SourceEnded);
+        }
+        Ok(())
+    }
+
     /// Somebody who has been in the call since a source ended stands on their own, with all that
     /// they derive: the hosts have seen them, and can remove them.
-    fn has_source_ended(&self, token: &RoomCredential<'_>, derivation: Derivation<'_>) -> bool {
-        let own = self.standing(token.room, token.identity);
+    fn has_source_ended(
+        &self,
+        room: &RoomName,
+        bearer: &Identity,
+        derivation: Derivation<'_>,
+    ) -> bool {
+        let own = self.standing(room, bearer);
         let has_expired =
-            derivation.has_link_expired && own.is_none_or(|own| own.inside_until.is_none());
-        if has_expired && !self.is_in_meeting(token.room, token.identity) {
+            derivation.has_offer_lapsed && own.is_none_or(|own| own.inside_until.is_none());
+        if has_expired && !self.is_in_meeting(room, bearer) {
             return true;
         }
 
         let mut harmless_until = Some(derivation.seen);
-        for identity in iter::once(token.identity).chain(derivation.sources.iter().rev()) {
-            let standing = self.standing(token.room, identity);
+        for identity in iter::once(bearer).chain(derivation.sources.iter().rev()) {
+            let standing = self.standing(room, identity);
             let ended_at = standing.and_then(|standing| standing.ended_at);
             if ended_at > harmless_until {
                 return true;
             }
-            if self.is_in_meeting(token.room, identity) {
+            if self.is_in_meeting(room, identity) {
                 return false;
             }
             harmless_until = harmless_until.max(standing.and_then(|own| own.inside_until));
@@ -134,7 +153,9 @@ impl State {
             || self.rooms.participant(token.room, token.identity).is_some()
     }
 
-    fn is_in_meeting(&self, room: &RoomName, identity: &Identity) -> bool {
+    /// Whether somebody is in the main room or a breakout room of a room's meeting.
+    #[must_use]
+    pub fn is_in_meeting(&self, room: &RoomName, identity: &Identity) -> bool {
         let is_in = |room: &RoomName| self.rooms.participant(room, identity).is_some();
         self.doors.of(room).map_or_else(|| is_in(room), |door| door.rooms().any(is_in))
     }

@@ -8,6 +8,7 @@ use axum::{
 };
 use bytes::Bytes;
 use livekit_protocol as pb;
+use platform_auth::invite_link::came_by_link;
 use platform_http::{Caller, Error};
 use prost::Message as _;
 use proto::{
@@ -172,6 +173,15 @@ impl Rpc<'_> {
     async fn update_participant(&self, request: pb::UpdateParticipantRequest) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
+        let permission = request.permission.as_ref().map(convert::permission_from);
+        // The other hosts could not remove somebody whom they cannot see.
+        let hides = permission.as_ref().is_some_and(|new| new.hidden || new.recorder);
+        if hides && came_by_link(&self.caller) {
+            let message =
+                "only a token of the back end may make a participant hidden or a recorder";
+            return Err(NodeError::new(ErrorCode::GrantMissing, message).into());
+        }
+
         let given = |text: String| (!text.is_empty()).then_some(text);
         let call = Call::UpdateParticipant {
             room,
@@ -179,7 +189,7 @@ impl Rpc<'_> {
             name: given(request.name),
             metadata: given(request.metadata),
             attributes: request.attributes.into_iter().collect(),
-            permission: request.permission.as_ref().map(convert::permission_from),
+            permission,
         };
         self.describe(call).await
     }

@@ -82,7 +82,9 @@ async fn create(
 
     let room = door_of(&api, &room).room;
     let now_s = api.clock.now().as_secs();
-    let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller));
+    let is_in_call =
+        caller.identity.as_ref().is_some_and(|maker| api.log.state().is_in_meeting(&room, maker));
+    let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller, is_in_call));
     let link = role.link(room.as_str(), issue_time_s(&api, &room, role), expires_at);
     let link = link.with_lineage(&api.authenticator.lineage_from(caller)?);
     let token = sign(&api, &caller.key, &link)?;
@@ -133,18 +135,18 @@ async fn knock(
     let is_host = role.map_or_else(|| passes_as_host(&caller.grant), |role| role == Role::Host);
     // Before the door is asked, so that a removal in between ends the new token.
     let lineage = role.map(|_| api.authenticator.lineage_from(caller)).transpose()?;
-    let standing = api.standing(&room, &identity, is_host).await?;
+    let decision = api.ask_door(&room, &identity, is_host).await?;
     let mut answer = pb::DoorAnswer { identity: identity.to_string(), ..pb::DoorAnswer::default() };
     if cancel {
-        if matches!(standing.verdict, Verdict::Wait { until: Some(_) }) {
+        if matches!(decision.verdict, Verdict::Wait { until: Some(_) }) {
             api.change_door(&room, Action::Withdraw(identity)).await?;
         }
         return Ok(Json(pb::DoorAnswer { state: "cancelled".to_owned(), ..answer }));
     }
 
-    let is_undecided = !standing.is_admitted && standing.verdict != Verdict::Denied;
+    let is_undecided = !decision.is_admitted && decision.verdict != Verdict::Denied;
     let is_removed = role.is_some() && is_undecided && was_removed(&api, &room, &identity);
-    let verdict = if is_removed { Verdict::Removed } else { standing.verdict };
+    let verdict = if is_removed { Verdict::Removed } else { decision.verdict };
     let from = address(&request.parts.extensions);
     api.keep_waiting(&room, &identity, &name, verdict, from).await?;
 
@@ -152,6 +154,7 @@ async fn knock(
         let revoked = api.log.state().revoked_tokens(&room, &identity);
         let now_s = api.clock.now().as_secs();
         let mut token = role.bearer_token(caller, &room, &identity, revoked, now_s);
+        let name = decision.fixed_name.unwrap_or(name);
         token.name = (!name.is_empty()).then_some(name);
         let token = token.with_lineage(&lineage.unwrap_or_default());
         answer.token = sign(&api, &caller.key, &token)?;

@@ -153,7 +153,7 @@ pub(super) async fn require_host(
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
     };
-    match api.standing(room, identity, true).await?.verdict {
+    match api.ask_door(room, identity, true).await?.verdict {
         Verdict::Denied | Verdict::Removed => {
             Err(Error::Refused(ErrorCode::AdmissionDenied.into()))
         }

@@ -100,8 +100,9 @@ impl NewEgress<'_> {
 
     /// Whether it goes on under the URLs of the room's last broadcast, which has ended.
     fn resumes(&self, last: &Egress) -> bool {
+        let may_mean_recording = self.only_records() && last.spec.recording.is_none();
         if self.caller.participant_room().is_none() {
-            return true;
+            return !may_mean_recording;
         }
         // Programs that know nothing of `onAir` count on the name, with any token of their own.
         let is_released_request =
@@ -110,10 +111,14 @@ impl NewEgress<'_> {
             return true;
         }
 
-        let has_broken = last.state != EgressState::Ended(EndReason::Stopped);
+        let has_broken = match last.state {
+            EgressState::Ended(EndReason::Stopped) => false,
+            // Few hosts stop a recording before they leave, and the next one is of another call.
+            EgressState::Ended(EndReason::RoomClosed) => !self.only_records(),
+            _ => true,
+        };
         // A back end that chose the name hands out its URLs itself.
         let keeps_audience = has_broken || !is_minted(&last.stream);
-        let may_mean_recording = self.only_records() && last.spec.recording.is_none();
         keeps_audience && !may_mean_recording
     }
 

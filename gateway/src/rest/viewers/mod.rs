@@ -99,7 +99,7 @@ fn sign(api: &GatewayState, key: Option<&str>, token: &Token) -> Result<String, 
 /// Pages poll these endpoints, which must not use up their other requests.
 fn per_viewer(caller: &Caller, limits: &Limits) -> (String, u32) {
     let identity = caller.identity.as_ref().map_or("", |who| who.as_str());
-    (format!("audience {} {identity}", caller.namespace()), limits.rest_user_per_second)
+    (format!("audience {} {identity}", caller.rate_limit_owner()), limits.rest_user_per_second)
 }
 
 async fn chat_token(

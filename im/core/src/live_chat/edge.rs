@@ -7,7 +7,7 @@ use proto::{backoff::Backoff, error::ErrorCode, id::NodeId, im::live_chat::Restr
 use tokio::time::Instant;
 
 use super::{
-    ANSWER_AFTER_MAX, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER, ViewerPass,
+    ANSWER_AFTER_MAX, AccessProof, ChatMember, LiveChatError, SEEK_EVERY, TAKE_AFTER, ViewerPass,
     audience_counts::{CatchUp, PushedCounts, ReadRequest, SyncWaiters, Takeovers, Totals},
     reply::Waiter,
     ring::Ring,
@@ -141,8 +141,11 @@ impl Edge {
     /// The mute or ban that applies to a member at a time, if any.
     pub(super) fn restriction(&self, speaker: &ChatMember, at_ms: u64) -> Option<&Restriction> {
         self.restrained.iter().find(|restraint| {
-            (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id)
-                && restraint.until.0 > at_ms
+            let is_named = (restraint.guest, &restraint.who) == (speaker.guest, &speaker.id);
+            // Any account can present the token of a participant.
+            let has_their_token = restraint.guest
+                && matches!(&speaker.proof, AccessProof::Token(own) if own.as_str() == restraint.who);
+            (is_named || has_their_token) && restraint.until.0 > at_ms
         })
     }
 

@@ -397,6 +397,19 @@ impl LiveChats {
         }
     }
 
+    /// Removes a session from the live chats whose room tokens have ended.
+    pub fn end_lapsed(&mut self, now: Instant, session: u128, has_ended: impl Fn(&Claims) -> bool) {
+        let is_lapsed =
+            |member: &ChatMember| member.room_token.as_ref().is_some_and(|own| has_ended(&own.0));
+        let is_lapsed_in = |room: &&LiveChatId| {
+            self.edges.get(*room).and_then(|edge| edge.speaker(session)).is_some_and(is_lapsed)
+        };
+        let joined = self.joined.get(&session).into_iter().flatten();
+        for room in joined.filter(is_lapsed_in).cloned().collect::<Vec<_>>() {
+            self.kick(now, &room, is_lapsed);
+        }
+    }
+
     fn kick(&mut self, now: Instant, room: &LiveChatId, is_meant: impl Fn(&ChatMember) -> bool) {
         let Some(edge) = self.edges.get(room) else { return };
         let why = |speaker: &ChatMember| is_meant(speaker).then_some(LiveChatError::Closed);

@@ -36,7 +36,7 @@ use tokio::time::Instant;
 
 use super::{
     decision::{Decision, respond_decided},
-    handle::{Rows, backend, called, caller, rows},
+    handle::{Rows, called, caller, rows},
     passwords, review_options,
 };
 use crate::{
@@ -370,7 +370,14 @@ async fn set_state(
     request: Request,
 ) -> Response {
     let answer = async {
-        let set: pb::StateSet = backend(&chat, request, "StateSet").await?;
+        let (parts, fields, bytes) = object(request).await?;
+        caller(&chat, &parts).await?.backend_only()?;
+        let is_named = fields.values().any(|value| !value.is_null());
+        let set: pb::StateSet = read("StateSet", fields, &bytes)?;
+        if !is_named {
+            return Err(Error::field("disabled", "true or false is expected"));
+        }
+
         let state = if set.disabled { AccountState::Disabled } else { AccountState::Active };
         by_backend(&chat, &requests::user(&user)?, AccountAction::SetState { state }).await?;
         Ok(Decision(vec![("disabled", set.disabled.to_string())]))

@@ -9,7 +9,11 @@ use platform_http::{
 };
 use proto::{
     id::RoomName,
-    im::{self, ConversationId, MessageOptions, Reply, Sequence, UserId, command::Send},
+    im::{
+        self, ConversationId, MessageOptions, Reply, Sequence, UserId,
+        command::{Actor, Send},
+    },
+    level::Level,
 };
 use state_chat::ChatRows;
 use state_machine::chat_invitations::{
@@ -84,7 +88,7 @@ async fn start(
     })
     .await?;
     if has_call {
-        return enter(&chat, conversation, &user, Action::Join(user.clone())).await;
+        return enter(&chat, &request.caller, conversation, Action::Join(user)).await;
     }
 
     chat.attempts.minute(Instant::now(), format!("call {user}"), STARTS_PER_MINUTE_MAX)?;
@@ -99,8 +103,8 @@ async fn start(
 
     let room = format!("{ROOM_PREFIX}{}", hex::encode(chat.mint.bytes::<12>()));
     let room = RoomName::from(room.as_str());
-    let action = Action::Start { user: user.clone(), seq, room, is_video };
-    enter(&chat, conversation, &user, action).await
+    let action = Action::Start { user, seq, room, is_video };
+    enter(&chat, &request.caller, conversation, action).await
 }
 
 async fn answer(
@@ -115,8 +119,8 @@ async fn answer(
         None => requests::id("device", &device)?,
     };
 
-    let action = Action::Answer { user: user.clone(), device };
-    enter(&chat, requests::conversation(&conversation)?, &user, action).await
+    let action = Action::Answer { user, device };
+    enter(&chat, &request.caller, requests::conversation(&conversation)?, action).await
 }
 
 async fn join(
@@ -125,7 +129,7 @@ async fn join(
     caller: ChatCaller,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
     let user = acting_user(&caller)?;
-    enter(&chat, requests::conversation(&conversation)?, &user, Action::Join(user.clone())).await
+    enter(&chat, &caller, requests::conversation(&conversation)?, Action::Join(user)).await
 }
 
 async fn decline(
@@ -134,7 +138,8 @@ async fn decline(
     caller: ChatCaller,
 ) -> Result<Json<pb::ChatCall>, Error> {
     let action = Action::Decline(acting_user(&caller)?);
-    let call = submit(&chat, requests::conversation(&conversation)?, action).await?;
+    let conversation = requests::conversation(&conversation)?;
+    let call = submit(&chat, &Command::Call(calls::Command { conversation, action })).await?;
     Ok(Json(to_wire(&call)))
 }
 
@@ -165,21 +170,35 @@ async fn send_message(chat: &Chat, caller: &ChatCaller, send: Send) -> Result<Se
     Ok(seq)
 }
 
-async fn submit(chat: &Chat, conversation: ConversationId, action: Action) -> Result<Call, Error> {
-    let command = Command::Call(calls::Command { conversation, action });
-    chat.shared.submit::<ChatInvitations>(&command).await?.ok_or(Error::Internal)
+async fn submit(chat: &Chat, command: &Command) -> Result<Call, Error> {
+    chat.shared.submit::<ChatInvitations>(command).await?.ok_or(Error::Internal)
 }
 
 /// Submits an action by which a user enters the call, and signs the user's token for its room.
 async fn enter(
     chat: &Chat,
+    caller: &ChatCaller,
     conversation: ConversationId,
-    user: &UserId,
     action: Action,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
     check_enabled(chat)?;
-    let call = submit(chat, conversation, action).await?;
-    let token = room_token(chat, &call, user.clone()).await?;
+    let user = acting_user(caller)?;
+    let command = calls::Command { conversation, action };
+    let command = match caller.actor() {
+        Actor::User { session: Some(login), .. }
+            if chat.shared.log.level() >= Level::RELEASE_0_4 =>
+        {
+            Command::CallByLogin { command, user: user.clone(), login }
+        }
+        Actor::User { .. } | Actor::Backend { .. } => Command::Call(command),
+    };
+    let call = submit(chat, &command).await?;
+    let token = room_token(chat, &call, user).await?;
+    // A logout from here on ends the token, and one since the request began would not.
+    if let Some(login) = caller.token() {
+        chat.check_access(login).await?;
+    }
+
     let token = chat.shared.keys.sign(None, &token).map_err(|error| {
         tracing::error!(%error, "a token for a conversation's call cannot be signed");
         Error::Internal

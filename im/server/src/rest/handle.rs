@@ -18,7 +18,7 @@ use im_core::{
     },
 };
 use platform_http::{
-    Error,
+    Error, LowerRole,
     idempotency::{self, Name},
     rest::{
         PathParameters, encode, idempotency_key, method_filter, object, pairs, query_of, respond,
@@ -225,6 +225,17 @@ pub(super) async fn rows<T: DeserializeOwned>(
     Ok(rows)
 }
 
+/// The lower roles of the console name a user with `as`, but do not get that user's view.
+fn public_profiles(answer: &[u8]) -> Result<Bytes, Error> {
+    let mut found: pb::Profiles = serde_json::from_slice(answer).map_err(|_| Error::Internal)?;
+    for profile in &mut found.profiles {
+        profile.custom.retain(|_, field| {
+            field.visibility.unwrap_or_default() == i32::from(pb::Visibility::Public)
+        });
+    }
+    encode(&found)
+}
+
 async fn serve(
     chat: &Chat,
     route: &Route,
@@ -256,6 +267,9 @@ async fn serve(
     }
     let body = frame(route, fields, key.as_ref())?;
     let answer = ask(chat, &caller, body, key.as_ref(), review).await?;
+    if route.path == "/v1/profiles" && LowerRole::is_of(&parts) {
+        return public_profiles(&answer);
+    }
     if let Some(key) = key {
         chat.replays.keep(now, key, asked, answer.clone());
     }

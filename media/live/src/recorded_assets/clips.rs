@@ -242,14 +242,10 @@ impl Clips {
         let (id, media_type) = (id::derived("FI", &[asset.as_bytes()]), "video/mp4".into());
         let file = AssetFile { id, name, media_type, ..AssetFile::default() };
         let new = serde_json::from_str(&spec.asset).unwrap_or_default();
+        let is_of_call = audience::call_of(&self.context, &stream).is_some();
+        let source = if is_of_call { AssetSource::Call } else { AssetSource::Live };
         let mut changes = vec![
-            Change::CreateRecording {
-                id: asset.into(),
-                scope,
-                asset: new,
-                source: AssetSource::Live,
-                stream,
-            },
+            Change::CreateRecording { id: asset.into(), scope, asset: new, source, stream },
             Change::AddFile { asset: asset.into(), file, blob },
         ];
         changes.extend(reactions.into_iter().chain(block));

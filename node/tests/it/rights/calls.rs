@@ -34,6 +34,10 @@ fn a_disabled_account_and_a_removed_member_are_out_of_the_call_with_all_their_to
         node.backend().patch("/v1/accounts/bob/state", json!({ "disabled": true })).ok().await;
         bobs_visit.told("leave", |_| true).await;
         assert_eq!(validate(&node, refreshed.as_str().unwrap()).await, 401);
+        let no_change = json!({ "disabled": null });
+        assert_eq!(node.backend().patch("/v1/accounts/bob/state", no_change).await.status, 400);
+        let as_bob = node.backend().post(&format!("{CALL}/join?as=bob"), Value::Null).await;
+        assert!(as_bob.json["token"].is_null(), "{as_bob:?}");
 
         assert_eq!(validate(&node, &unused).await, 200);
         ada.post("/v1/groups/team/members/remove", json!({ "users": ["cleo"] })).ok().await;
@@ -65,6 +69,47 @@ fn a_mute_in_the_group_reaches_the_call_and_earlier_tokens() {
         assert!(!may_publish().await);
         mute_until(0).await;
         assert!(may_publish().await);
+    });
+}
+
+#[test]
+fn the_end_of_a_login_ends_the_call_only_for_a_user_who_entered_by_it() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let (_, _adas_visit) = group_with_call(&node).await;
+        let password = json!({ "newPassword": "a long password" });
+        node.backend().put("/v1/accounts/bob/password", password).ok().await;
+        let log_in = async |device: &str| {
+            let login = json!({ "user": "bob", "password": "a long password", "device": device });
+            node.anonymous().post("/v1/sessions", login).ok().await
+        };
+        let log_out = async |login: &Value| {
+            let path = format!("/v1/sessions/{}?as=bob", login["session"].as_str().unwrap());
+            node.backend().delete(&path).ok().await;
+        };
+        let (laptop, phone) = (log_in("laptop").await, log_in("phone").await);
+        let bob = node.anonymous().with_token(phone["accessToken"].as_str().unwrap());
+        let token = token_of(&bob).await;
+        let visit = SignalSocket::join(&node, &token).await;
+
+        log_out(&laptop).await;
+        assert_eq!(validate(&node, &token).await, 200);
+        log_out(&phone).await;
+        visit.told("leave", |_| true).await;
+        assert_eq!(validate(&node, &token).await, 401);
+    });
+}
+
+#[test]
+fn dismissing_a_group_ends_its_call() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let ([_, bob, _], adas_visit) = group_with_call(&node).await;
+        let unused = token_of(&bob).await;
+
+        node.backend().delete("/v1/groups/team").ok().await;
+        adas_visit.told("leave", |_| true).await;
+        assert_eq!(validate(&node, &unused).await, 401);
     });
 }
 

@@ -33,6 +33,44 @@ fn a_link_expires_on_the_second() {
 }
 
 #[test]
+fn a_host_who_is_not_in_the_call_cannot_prolong_their_link() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let brief = json!({ "role": "host", "validFor": 120 });
+        let link = manage(&node, "POST", "invite-links", brief).await;
+        let teacher = LinkBearer { link: string(&link["token"]).to_owned(), name: "teacher" };
+        let host = node.anonymous().with_token(string(&teacher.knock(&node).await["token"]));
+
+        let next = host.post("/v1/rooms/hall/invite-links", json!({ "role": "host" })).ok().await;
+        assert_eq!(next["expiresAt"], link["expiresAt"]);
+    });
+}
+
+#[test]
+fn a_host_of_a_link_can_neither_hide_nor_get_a_new_name_past_a_permission() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let link = manage(&node, "POST", "invite-links", json!({ "role": "host" })).await;
+        let bearer = node.anonymous().with_token(string(&link["token"]));
+        let knock = async |name: &str| {
+            let knock = json!({ "name": name, "device": "the secret of one device" });
+            bearer.post("/v1/rooms/hall/knock", knock).ok().await
+        };
+        let admitted = knock("Bob").await;
+        let _visit = SignalSocket::join(&node, string(&admitted["token"])).await;
+
+        let host = node.anonymous().with_token(string(&admitted["token"]));
+        for (hidden, status) in [(true, 401), (false, 200)] {
+            let permission = json!({ "canSubscribe": true, "hidden": hidden });
+            let update = json!({ "room": "hall", "identity": admitted["identity"], "permission": permission });
+            assert_eq!(host.twirp("RoomService/UpdateParticipant", update).await.status, status);
+        }
+        let renamed = knock("Rude words").await;
+        assert_eq!(crate::harness::claims_of(string(&renamed["token"]))["name"], "Bob");
+    });
+}
+
+#[test]
 fn a_token_ends_with_the_expiry_of_its_link_unless_its_holder_has_joined() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

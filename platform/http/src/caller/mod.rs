@@ -162,8 +162,17 @@ impl Caller {
         self.identity.as_ref().map_or(&self.key, |identity| identity.as_str())
     }
 
-    /// The owner of its rate limits and idempotency keys: the API key, and the room if the token
-    /// names one, so that one room cannot use up those of another.
+    /// The owner of its rate limits: the API key, and the meeting if the token names a room. Hosts
+    /// can make breakout rooms, each of which would otherwise have limits of its own.
+    pub fn rate_limit_owner(&self) -> String {
+        match &self.grant.room {
+            Some(room) => format!("{} in {:?}", self.key, room.main_room()),
+            None => self.key.clone(),
+        }
+    }
+
+    /// The owner of its idempotency keys: the API key, and the room if the token names one, so that
+    /// one room cannot use up those of another.
     pub fn namespace(&self) -> String {
         match &self.grant.room {
             Some(room) => format!("{} in {:?}", self.key, room.as_str()),

@@ -5,7 +5,7 @@ use platform_auth::{
     invite_link::Role,
     lineage::{Lineage, SOURCES_MAX},
 };
-use proto::{error::ErrorCode, grant::Permission, level::Level};
+use proto::{egress::Egress, error::ErrorCode, grant::Permission, id::EgressId, level::Level};
 use state_machine::{
     State,
     standings::{Derivation, Lapse, RoomCredential},
@@ -72,12 +72,15 @@ impl Authenticator {
         let has_standings = self.log.level() >= Level::RELEASE_0_4;
         // A knock in a link's last second leaves time to join.
         let has_passed = |at_s: u64| at_s.saturating_add(LEEWAY_S) < self.clock.now().as_secs();
+        let is_over = |id: &EgressId| !state.egresses.egress(id).is_some_and(Egress::is_on_air);
 
         let lineage = claims.token.lineage();
         let derivation = lineage.as_ref().map(|lineage| Derivation {
             seen: lineage.seen,
             sources: &lineage.sources,
-            has_link_expired: has_standings && lineage.link_exp.is_some_and(has_passed),
+            has_offer_lapsed: has_standings
+                && (lineage.link_exp.is_some_and(has_passed)
+                    || lineage.broadcast.as_ref().is_some_and(is_over)),
             has_operator_ended: lineage.operator.as_ref().is_some_and(|operator| {
                 state.operators.has_lost_rights_since(&operator.name, operator.since_s)
             }),

@@ -55,9 +55,9 @@ pub fn admit_within(api: &ApiState, parts: &Parts, limit: RateLimit) -> Result<C
 pub fn per_identity(caller: &Caller, limits: &Limits) -> (String, u32) {
     match &caller.identity {
         Some(identity) => {
-            (format!("key {} {identity}", caller.namespace()), limits.rest_user_per_second)
+            (format!("key {} {identity}", caller.rate_limit_owner()), limits.rest_user_per_second)
         }
-        None => per_key(&caller.namespace(), limits),
+        None => per_key(&caller.rate_limit_owner(), limits),
     }
 }
 

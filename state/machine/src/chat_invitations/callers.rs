@@ -7,7 +7,9 @@ use core::time::Duration;
 use proto::{
     grant::Permission,
     id::{Identity, RoomName},
-    im::{AccountState, ConversationId, Entity, Event, Role, UserId},
+    im::{
+        AccountState, ConversationId, Entity, Event, Role, UserId, event::GroupPart, id::SessionId,
+    },
     level::Level,
     room::{
         self, LeaveReason,
@@ -39,6 +41,8 @@ struct Caller {
     conversation: ConversationId,
     user: UserId,
     room: RoomName,
+    /// The logins that have fetched a token. Tokens that a back end signs have none.
+    logins: Vec<SessionId>,
 }
 
 /// What a user may do in the call of a conversation. Who is muted in the group only listens.
@@ -52,14 +56,21 @@ pub fn permission(
 ) -> Option<Permission> {
     super::calls::check_may_enter(rows, conversation, user).ok()?;
     let rows = ChatRows(rows);
-    let are_all_muted = rows.head(conversation).is_some_and(|head| head.muted);
+    rows.account(user).filter(|account| account.state == AccountState::Active)?;
+    // A dismissed group has no head, while its members are purged later.
+    let head = rows.head(conversation);
+    if head.is_none() && conversation.group().is_some() {
+        return None;
+    }
+
+    let are_all_muted = head.is_some_and(|head| head.muted);
     let is_muted = rows.member(conversation, user).is_none_or(|member| {
         member.muted_until > now || (are_all_muted && member.role == Role::Member)
     });
     Some(Permission {
         can_publish: !is_muted,
         can_publish_data: !is_muted,
-        can_update_metadata: true,
+        can_update_metadata: !is_muted,
         ..Permission::default()
     })
 }
@@ -74,13 +85,32 @@ pub(super) fn add(
     if tx.level < Level::RELEASE_0_4 {
         return;
     }
-    let id = conversation.to_string();
-    let caller =
-        Caller { conversation: conversation.clone(), user: user.clone(), room: room.clone() };
-    BY_CONVERSATION.put(tx, &key(&[&id, user.as_str()]), &caller);
-    BY_USER.put(tx, &key(&[user.as_str(), &id]), &caller);
+    let logins = find(tx, conversation, user).map(|before| before.logins).unwrap_or_default();
+    let caller = Caller {
+        conversation: conversation.clone(),
+        user: user.clone(),
+        room: room.clone(),
+        logins,
+    };
+    save(tx, &caller);
     // A mute may have run out, of which no event tells.
     review(tx, &[caller]);
+}
+
+/// Notes by which login a user has just got a token. The end of any of them puts the user out,
+/// since the call knows only users. There are no more than an account can have at once.
+pub(super) fn note_login(
+    tx: &mut Transaction<'_>,
+    conversation: &ConversationId,
+    user: &UserId,
+    login: SessionId,
+) {
+    if let Some(mut caller) = find(tx, conversation, user)
+        && !caller.logins.contains(&login)
+    {
+        caller.logins.push(login);
+        save(tx, &caller);
+    }
 }
 
 /// Ends the tokens of a call that has ended. They would open its room again, where nothing that
@@ -95,18 +125,25 @@ pub(super) fn clear(tx: &mut Transaction<'_>, conversation: &ConversationId) {
 pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[Event]) {
     for event in events {
         match event {
-            Event::AccountChanged { user, state, .. } if *state != AccountState::Active => {
-                for caller in BY_USER.list(tx, &key(&[user.as_str()]), usize::MAX) {
-                    put_out(tx, &caller);
-                }
+            // Its tokens are revoked. A login that is spared, as by a new password, stays.
+            Event::AccountChanged { user, state, .. } => {
+                let is_active = *state == AccountState::Active;
+                put_out_of_calls(tx, user, |caller| !is_active || caller.logins.is_empty());
+            }
+            Event::SessionEnded { user, session, .. } => {
+                put_out_of_calls(tx, user, |caller| caller.logins.contains(session));
             }
             Event::Changed { entity: Entity::Block(blocked), .. } => {
                 let callers = BY_USER.list(tx, &key(&[blocked.as_str()]), usize::MAX);
                 review(tx, &callers);
             }
+            Event::GroupChanged { group, part: GroupPart::Members, user: Some(user), .. } => {
+                let caller = find(tx, &ConversationId::Group(group.clone()), user);
+                review(tx, caller.as_slice());
+            }
             Event::Left { group, .. }
             | Event::Dismissed { group }
-            | Event::GroupChanged { group, .. } => {
+            | Event::GroupChanged { group, part: GroupPart::Info | GroupPart::Members, .. } => {
                 let callers = of_conversation(tx, &ConversationId::Group(group.clone()));
                 review(tx, &callers);
             }
@@ -122,6 +159,13 @@ fn review(tx: &mut Transaction<'_>, callers: &[Caller]) {
             Some(permission) => update_permission(tx, caller, permission),
             None => put_out(tx, caller),
         }
+    }
+}
+
+fn put_out_of_calls(tx: &mut Transaction<'_>, user: &UserId, is_meant: impl Fn(&Caller) -> bool) {
+    let callers = BY_USER.list(tx, &key(&[user.as_str()]), usize::MAX);
+    for caller in callers.iter().filter(|caller| is_meant(caller)) {
+        put_out(tx, caller);
     }
 }
 
@@ -145,6 +189,16 @@ fn update_permission(tx: &mut Transaction<'_>, caller: &Caller, permission: Perm
         standing.permission = Some(permission.clone());
     });
     caller.act(tx, ParticipantAction::SetPermission { permission });
+}
+
+fn find(rows: &dyn View, conversation: &ConversationId, user: &UserId) -> Option<Caller> {
+    BY_CONVERSATION.get(rows, &key(&[&conversation.to_string(), user.as_str()]))
+}
+
+fn save(tx: &mut Transaction<'_>, caller: &Caller) {
+    let id = caller.conversation.to_string();
+    BY_CONVERSATION.put(tx, &key(&[&id, caller.user.as_str()]), caller);
+    BY_USER.put(tx, &key(&[caller.user.as_str(), &id]), caller);
 }
 
 fn forget(tx: &mut Transaction<'_>, caller: &Caller) {

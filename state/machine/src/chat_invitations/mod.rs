@@ -8,7 +8,12 @@ pub(crate) mod tests;
 
 use alloc::vec::Vec;
 
-use proto::{error::NodeError, level::Level, room};
+use proto::{
+    error::NodeError,
+    im::{UserId, id::SessionId},
+    level::Level,
+    room,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::{Domain, Tick, Transaction, chat::ChatChange};
@@ -20,6 +25,15 @@ pub enum Command {
     Call(calls::Command),
     /// About a group's link.
     Link(links::Command),
+    /// As `Call`, for a user who enters with a login, and stays only while that lasts.
+    CallByLogin {
+        /// Starts, answers or joins.
+        command: calls::Command,
+        /// The user.
+        user: UserId,
+        /// The login.
+        login: SessionId,
+    },
 }
 
 /// The domain of calls and links.
@@ -33,14 +47,22 @@ impl Domain for ChatInvitations {
     type Reject = NodeError;
     type Event = calls::Event;
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        match command {
+            Command::Call(_) | Command::Link(_) => Level::STORE,
+            Command::CallByLogin { .. } => Level::RELEASE_0_4,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Self::Output, NodeError> {
         match command {
             Command::Call(command) => calls::apply(tx, command).map(Some),
             Command::Link(command) => links::apply(tx, command).map(|()| None),
+            Command::CallByLogin { command, user, login } => {
+                let call = calls::apply(tx, command)?;
+                callers::note_login(tx, &call.conversation, &user, login);
+                Ok(Some(call))
+            }
         }
     }
 

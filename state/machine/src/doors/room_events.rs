@@ -13,7 +13,7 @@ use proto::{
 
 use super::{Admission, Door, visitors};
 use crate::{
-    Domain as _, Transaction, door_table,
+    Domain as _, Transaction, door_table, ingress,
     rooms::Rooms,
     standing_table::{self, Share},
 };
@@ -33,6 +33,10 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
         EventKind::ParticipantChanged(who) if tx.sets_permission && who.identity.is_minted() => {
             note_permission(tx, room, who);
         }
+        EventKind::ParticipantChanged(who) if tx.sets_permission => {
+            let meeting = tx.state().meeting_of(room).clone();
+            standing_table::announce_change(tx, &meeting, Some(&who.identity));
+        }
         _ => {}
     }
 }
@@ -41,6 +45,7 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
 fn put_out(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity) {
     let meeting = tx.state().meeting_of(room).clone();
     standing_table::end(tx, &meeting, identity);
+    ingress::end_with_makers(tx, &meeting);
     let Some(mut door) = tx.state().doors.of(room).cloned() else { return };
 
     let mut visitor = visitors::visitor(tx, &door, identity);
@@ -112,10 +117,10 @@ fn note_departure(
         standing.inside_until = inside_until;
         standing.breakout.take_if(|breakout| is_moved_out && breakout == room);
     });
-    if meeting != *room {
-        // The token for that room held while they were in it, whatever their standing said.
-        standing_table::announce_change(tx, &meeting, Some(identity));
-    }
+    // Some tokens held only while they were inside: that for a breakout room, and those from the
+    // link of a former operator, which a host may have passed on.
+    let bearer = Some(identity).filter(|identity| !standing_table::may_have_made_links(identity));
+    standing_table::announce_change(tx, &meeting, bearer);
 }
 
 /// A link gives the same token again and again, so what a host has changed must be kept here.
@@ -127,7 +132,8 @@ fn note_permission(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant)
 
     // As a decision of the door, it ends with the meeting.
     let mut door = tx.state().doors.of(room).cloned().unwrap_or_else(|| Door::new(room.clone()));
-    let visitor = visitors::visitor(tx, &door, &who.identity);
+    let mut visitor = visitors::visitor(tx, &door, &who.identity);
+    visitor.name.clone_from(&who.name);
     if !tx.state().standings.has_room(&door.room, &who.identity, Share::Decision)
         || visitors::remember(tx, &mut door, &visitor).is_err()
     {

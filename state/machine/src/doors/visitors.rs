@@ -16,7 +16,7 @@ use super::{
     Admission, Door, Doors, Verdict, Visitor, Waiting, announce_change, check_length, with_sound,
 };
 use crate::{
-    State, Table, Transaction, key, outbox,
+    State, Table, Transaction, ingress, key, outbox,
     standing_table::{self, STANDINGS_OF_MEETING_MAX, Share},
 };
 
@@ -191,6 +191,7 @@ pub(super) fn decide(
 
     if admitted == Some(false) {
         standing_table::end(tx, &door.room, identity);
+        ingress::end_with_makers(tx, &door.room);
     }
     standing_table::change(tx, &door.room, identity, Share::Removal, |standing| {
         standing.is_kept_out = admitted.map_or(standing.is_kept_out, |admitted| !admitted);

@@ -136,7 +136,7 @@ fn start(tx: &mut Transaction<'_>, id: &EgressId, auto: &AutoEgress, sid: &str, 
 fn has_share_left(tx: &Transaction<'_>, auto: &AutoEgress) -> bool {
     let egresses = &tx.state().egresses;
     let kept: Vec<&Egress> = if tx.level >= Level::RELEASE_0_4 {
-        egresses.egresses().filter(|egress| egress.room.shares_meeting_with(&auto.room)).collect()
+        egresses.of_meeting(&auto.room).collect()
     } else {
         egresses.of_room(&auto.room).collect()
     };

@@ -98,7 +98,7 @@ impl Growth for chat_invitations::Command {
     fn adds_data(&self) -> bool {
         match self {
             Self::Link(link) => link.code.is_some(),
-            Self::Call(_) => false,
+            Self::Call(_) | Self::CallByLogin { .. } => false,
         }
     }
 }

@@ -39,7 +39,7 @@ impl Domain for ParticipantEgresses {
     }
 
     fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
-        let ByUser { user, command } = by_user;
+        let ByUser { user, command, .. } = by_user;
         let id = command.egress.clone();
         let is_repeated = tx.state().egresses.egress(&id).is_some();
         let start = match &command.action {
@@ -72,7 +72,7 @@ fn check_shares(
     let mut trial = state.egresses.clone();
     trial.apply(snapshot::now(tx), &state.rooms, command)?;
 
-    let of_meeting = trial.egresses().filter(|egress| egress.room.shares_meeting_with(&start.room));
+    let of_meeting = trial.of_meeting(&start.room);
     check_share("the meeting", &of_meeting.collect::<Vec<_>>(), KEPT_OF_MEETING_MAX, start)?;
 
     let earlier = EGRESS_MAKERS.made_by(tx, user).into_iter().map(EgressId::from);

@@ -56,7 +56,7 @@ impl Domain for ParticipantIngresses {
     }
 
     fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
-        let ByUser { user, command } = by_user;
+        let ByUser { user, lineage, command } = by_user;
         check_ingress_of_participant(tx.state(), &command)?;
         let Some(addition) = Addition::of(tx.state(), &command) else {
             return Ok(Ingresses::apply(tx, command)?);
@@ -76,6 +76,9 @@ impl Domain for ParticipantIngresses {
         let changed = Ingresses::apply(tx, command)?;
         if let Some(maker) = maker.filter(|_| is_new) {
             INGRESS_MAKERS.record(tx, id.as_str(), &maker);
+        }
+        if let Some(lineage) = lineage.filter(|_| is_new) {
+            INGRESS_MAKERS.record_lineage(tx, id.as_str(), &lineage);
         }
         Ok(changed)
     }

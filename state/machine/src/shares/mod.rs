@@ -28,13 +28,15 @@ pub use self::{
     },
 };
 use crate::Growth;
-pub use crate::makers::User;
+pub use crate::makers::{MakerLineage, User};
 
 /// A command that a participant's token has asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ByUser<C> {
     /// Whose token it was.
     pub user: User,
+    /// `None` if a back end has signed it.
+    pub lineage: Option<MakerLineage>,
     /// The command, as a back end would submit it.
     pub command: C,
 }

@@ -56,7 +56,10 @@ where
     D: Domain<Command = ByUser<C>, Reject = NodeError>,
 {
     let user = User { api_key: "school".into(), identity: identity.into() };
-    replica.apply::<D>(&ByUser { user, command }).map(drop).map_err(|error| error.code)
+    replica
+        .apply::<D>(&ByUser { user, lineage: None, command })
+        .map(drop)
+        .map_err(|error| error.code)
 }
 
 fn has_rows<D: Domain>(replica: &Replica) -> bool {

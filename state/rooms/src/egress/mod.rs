@@ -138,6 +138,19 @@ impl Egresses {
         self.index.rooms.range(from..to).filter_map(|(_, _, id)| self.egresses.get(id))
     }
 
+    /// The egresses of the main room and the breakout rooms of a room's meeting.
+    pub fn of_meeting(&self, room: &RoomName) -> impl Iterator<Item = &Egress> {
+        let prefix = room.breakout_prefix();
+        let from = (RoomName::from(prefix.as_str()), LogTime(0), EgressId::from(""));
+        let following = self.index.rooms.range(from..);
+        let of_breakouts = following.take_while(move |(own, ..)| own.as_str().starts_with(&prefix));
+        let of_breakouts = of_breakouts.filter_map(|(_, _, id)| self.egresses.get(id));
+
+        let main_room = RoomName::from(room.main_room());
+        let of_main_room: Vec<&Egress> = self.of_room(&main_room).collect();
+        of_main_room.into_iter().chain(of_breakouts)
+    }
+
     /// The egresses about which [`Action::Expire`] does something at a time, the first to be due
     /// first.
     pub fn due(&self, at: LogTime) -> impl Iterator<Item = &EgressId> {

@@ -154,6 +154,7 @@ pub(super) async fn join_live(
         if right == Some(TokenRight::Ended) {
             return Err(LiveChatError::Closed);
         }
+        member.may_send &= right != Some(TokenRight::Read);
         live.join(Instant::now(), (Arc::clone(session), rid), &room, member)
     })?)
 }
