@@ -3,11 +3,13 @@
 
 mod blocks;
 mod calls;
+mod group;
 mod keys;
 mod meeting;
 mod rate_limits;
 mod refused_requests;
 mod revocation;
+mod sequences;
 
 use crate::harness::Node;
 

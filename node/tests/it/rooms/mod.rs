@@ -1,6 +1,6 @@
 //! Rooms without media: their doors, breakout rooms, notes and agents.
 
-mod agents;
+pub(crate) mod agents;
 mod breakouts;
 mod door;
 mod notes;

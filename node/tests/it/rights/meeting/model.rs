@@ -11,10 +11,24 @@ pub(super) struct Credential {
     pub(super) token: String,
     pub(super) kind: Kind,
     pub(super) is_host: bool,
-    /// Whom it came through, and at last its bearer. Links and operators have names too.
+    /// Whom it came through, and at last its bearer. Links have names too.
     pub(super) chain: Vec<String>,
     /// The places in the chain that have ended since it was made.
     lost: BTreeSet<usize>,
+    /// The operator who made the first link of the chain.
+    operator: Dependency,
+    /// The short life of the link that it is, or that gave it.
+    brief_link: Dependency,
+    /// The broadcast from whose audience its bearer was invited.
+    broadcast: Dependency,
+}
+
+/// Something beside its chain that a credential may end with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Dependency {
+    None,
+    Holds,
+    Ended,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,11 +50,58 @@ pub(super) struct Model {
     /// To whom links give no token.
     barred: BTreeSet<String>,
     silenced: BTreeSet<String>,
+    has_joined: BTreeSet<String>,
+    pub(super) is_locked: bool,
+    /// Whom the lock lets pass.
+    admitted: BTreeSet<String>,
 }
 
 impl Credential {
-    pub(super) const fn new(token: String, kind: Kind, is_host: bool, chain: Vec<String>) -> Self {
-        Self { token, kind, is_host, chain, lost: BTreeSet::new() }
+    /// A token of the back end for the main room.
+    pub(super) fn signed(token: String, person: &str) -> Self {
+        Self {
+            token,
+            kind: Kind::Signed(MAIN_ROOM),
+            is_host: false,
+            chain: vec![person.to_owned()],
+            lost: BTreeSet::new(),
+            operator: Dependency::None,
+            brief_link: Dependency::None,
+            broadcast: Dependency::None,
+        }
+    }
+
+    /// A link that no participant has made.
+    pub(super) fn link(token: String, role: &str) -> Self {
+        let link = Self::signed(token, &format!("{role} link"));
+        Self { kind: Kind::Link, is_host: role == "host", ..link }
+    }
+
+    /// What this gives to the next person or link.
+    pub(super) fn derive(&self, token: String, kind: Kind, name: &str) -> Self {
+        let chain = self.chain.iter().cloned().chain([name.to_owned()]).collect();
+        Self { token, kind, chain, ..self.clone() }
+    }
+
+    pub(super) fn with_host(self, is_host: bool) -> Self {
+        Self { is_host, ..self }
+    }
+
+    pub(super) fn of_operator(self) -> Self {
+        Self { operator: Dependency::Holds, ..self }
+    }
+
+    pub(super) fn of_viewer(self) -> Self {
+        Self { is_host: false, broadcast: Dependency::Holds, ..self }
+    }
+
+    /// Whether a removal or a revocation has reached it.
+    pub(super) fn has_lost_source(&self) -> bool {
+        !self.lost.is_empty()
+    }
+
+    pub(super) fn brief(self) -> Self {
+        Self { brief_link: Dependency::Holds, ..self }
     }
 
     pub(super) fn bearer(&self) -> &str {
@@ -63,17 +124,56 @@ impl Credential {
     }
 }
 
+impl Dependency {
+    fn end(&mut self) {
+        if *self == Self::Holds {
+            *self = Self::Ended;
+        }
+    }
+}
+
 impl Model {
     pub(super) fn holds(&self, credential: &Credential) -> bool {
         let bearer = credential.bearer();
         let is_room_open = credential.room().is_none_or(|room| {
             room == MAIN_ROOM || credential.is_host || self.assigned.get(bearer) == Some(&room)
         });
-        credential.lost.is_empty() && is_room_open && !self.kept_out.contains(bearer)
+        let has_lost_operator = credential.operator == Dependency::Ended
+            && !credential.chain.iter().any(|name| self.inside.contains_key(name));
+        let has_lapsed = [credential.brief_link, credential.broadcast].contains(&Dependency::Ended)
+            && !self.has_joined.contains(bearer);
+
+        let has_ended = credential.has_lost_source() || has_lost_operator || has_lapsed;
+        !has_ended && is_room_open && !self.kept_out.contains(bearer)
     }
 
-    pub(super) fn gets_token_from_link(&self, person: &str) -> bool {
-        !self.barred.contains(person)
+    pub(super) fn may_join(&self, credential: &Credential) -> bool {
+        self.holds(credential) && self.passes_lock(credential.bearer(), credential.is_host)
+    }
+
+    pub(super) fn gets_token_from_link(&self, person: &str, link: &Credential) -> bool {
+        !self.barred.contains(person) && self.passes_lock(person, link.is_host)
+    }
+
+    fn passes_lock(&self, person: &str, is_host: bool) -> bool {
+        !self.is_locked || is_host || self.admitted.contains(person)
+    }
+
+    pub(super) fn switch_lock(&mut self) {
+        self.is_locked = !self.is_locked;
+        self.admit_those_inside();
+    }
+
+    pub(super) fn end_operator(&mut self) {
+        self.credentials.iter_mut().for_each(|credential| credential.operator.end());
+    }
+
+    pub(super) fn end_broadcast(&mut self) {
+        self.credentials.iter_mut().for_each(|credential| credential.broadcast.end());
+    }
+
+    pub(super) fn expire_brief_links(&mut self) {
+        self.credentials.iter_mut().for_each(|credential| credential.brief_link.end());
     }
 
     pub(super) fn may_publish(&self, person: &str) -> bool {
@@ -82,7 +182,9 @@ impl Model {
 
     pub(super) fn join(&mut self, person: &str, room: usize) {
         self.inside.insert(person.to_owned(), room);
+        self.has_joined.insert(person.to_owned());
         self.spare_those_inside();
+        self.admit_those_inside();
     }
 
     pub(super) fn assign(&mut self, person: &str, room: usize) {
@@ -109,6 +211,7 @@ impl Model {
 
     pub(super) fn remove(&mut self, person: &str) {
         self.barred.insert(person.to_owned());
+        self.admitted.remove(person);
         self.end(person);
     }
 
@@ -120,9 +223,17 @@ impl Model {
     pub(super) fn admit(&mut self, person: &str) {
         self.kept_out.remove(person);
         self.barred.remove(person);
+        self.admitted.insert(person.to_owned());
     }
 
-    /// Whoever is in the call no longer depends on those by whom they came.
+    /// Those who were inside a locked room can always come back.
+    fn admit_those_inside(&mut self) {
+        if self.is_locked {
+            self.admitted.extend(self.inside.keys().cloned());
+        }
+    }
+
+    /// Participants in the call no longer depend on those by whom they came.
     fn spare_those_inside(&mut self) {
         for Credential { chain, lost, .. } in &mut self.credentials {
             if let Some(last) = chain.iter().rposition(|name| self.inside.contains_key(name)) {

@@ -1,15 +1,30 @@
 //! The things that give or take a right, done to a node and to the model alike.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use rand::{RngExt as _, rngs::StdRng, seq::IteratorRandom as _};
 use serde_json::{Value, json};
 
-use super::model::{Credential, Kind, MAIN_ROOM, Model};
-use crate::harness::{Client, Node, SignalSocket, host_token, join_token};
+use super::{
+    broadcasts::Broadcasts,
+    console::Operator,
+    machines::Machines,
+    model::{Credential, Kind, MAIN_ROOM, Model},
+};
+use crate::{
+    harness::{ChatSocket, Client, Node, SignalSocket, host_token, join_token, pass},
+    rights::sequences::string,
+};
 
+/// The participant whom egresses show.
+pub(super) const PORTER: &str = "porter";
 /// Few, so that the same person comes again.
 const DEVICES: usize = 2;
+/// Longer than all steps take, apart from the recess.
+const BRIEF_LINK_S: u64 = 30;
+/// Longer than a brief link lasts, with the minute that is allowed for wrong clocks, and the half
+/// minute after which an open chat is checked again.
+const RECESS: Duration = Duration::from_secs(BRIEF_LINK_S + 60 + 35);
 
 /// One meeting at a node.
 pub(super) struct Meeting<'a> {
@@ -17,29 +32,42 @@ pub(super) struct Meeting<'a> {
     /// The main room, and two breakout rooms.
     pub(super) rooms: Vec<String>,
     pub(super) model: Model,
+    pub(super) broadcasts: Broadcasts,
+    pub(super) operator: Operator,
+    pub(super) machines: Machines,
+    /// For each credential of the model, its socket in the chat of its room.
+    pub(super) chats: Vec<Option<ChatSocket>>,
+    pub(super) rng: StdRng,
     /// The socket of each person inside, and the token that it has last been given.
     visits: BTreeMap<String, (SignalSocket, Credential)>,
-    /// Keeps the main room open.
-    _porter: SignalSocket,
-    rng: StdRng,
-}
-
-fn string(value: &Value) -> String {
-    value.as_str().unwrap_or_else(|| panic!("{value} is no string")).to_owned()
+    porter: SignalSocket,
+    has_had_recess: bool,
 }
 
 impl<'a> Meeting<'a> {
     pub(super) async fn open(node: &'a Node, room: String, rng: StdRng) -> Self {
-        let porter = SignalSocket::join(node, &join_token(&room, "porter")).await;
+        // It must stay open through the recess.
+        let lasting = json!({ "name": room, "departureTimeout": 600 });
+        node.room_admin(&room).twirp("RoomService/CreateRoom", lasting).ok().await;
         let mut model = Model::default();
-        for (name, is_host) in [("teacher", true), ("pupil", false)] {
-            let token = if is_host { host_token(&room, name) } else { join_token(&room, name) };
-            let kind = Kind::Signed(MAIN_ROOM);
-            model.credentials.push(Credential::new(token, kind, is_host, vec![name.to_owned()]));
-        }
+        model.credentials.extend([
+            Credential::signed(host_token(&room, "teacher"), "teacher").with_host(true),
+            Credential::signed(join_token(&room, "pupil"), "pupil"),
+        ]);
 
-        let visits = BTreeMap::new();
-        let mut meeting = Self { node, rooms: vec![room], model, visits, _porter: porter, rng };
+        let mut meeting = Self {
+            node,
+            porter: SignalSocket::join(node, &host_token(&room, PORTER)).await,
+            rooms: vec![room],
+            model,
+            broadcasts: Broadcasts::default(),
+            operator: Operator::default(),
+            machines: Machines::default(),
+            chats: Vec::new(),
+            rng,
+            visits: BTreeMap::new(),
+            has_had_recess: false,
+        };
         let opened = meeting.manage("PUT", "breakouts", json!({ "titles": ["a", "b"] })).await;
         meeting.rooms.extend([0, 1].map(|place| string(&opened["rooms"][place]["room"])));
         meeting
@@ -47,17 +75,22 @@ impl<'a> Meeting<'a> {
 
     /// Does one thing, and says what. `None`: it was not possible.
     pub(super) async fn step(&mut self) -> Option<String> {
-        match self.rng.random_range(0..20) {
-            0..3 => self.make_link().await,
-            3..7 => self.knock().await,
-            7..11 => self.join().await,
-            11 => self.leave().await,
-            12 => self.revoke_links().await,
-            13 => self.remove().await,
-            14 => self.decide(false).await,
-            15 => self.decide(true).await,
-            16 => self.silence().await,
-            _ => self.assign().await,
+        match self.rng.random_range(0..64) {
+            0..5 => self.make_link().await,
+            5..14 => self.knock().await,
+            14..23 => self.join().await,
+            23..25 => self.leave().await,
+            25..27 => self.revoke_links().await,
+            27..30 => self.remove().await,
+            30..32 => self.decide(false).await,
+            32..34 => self.decide(true).await,
+            34..37 => self.silence().await,
+            37..42 => self.assign().await,
+            42..44 => self.switch_lock().await,
+            44 => self.take_recess().await,
+            45..55 => self.step_of_egress().await,
+            55..60 => self.step_of_operator().await,
+            _ => self.step_of_machine().await,
         }
     }
 
@@ -95,26 +128,33 @@ impl<'a> Meeting<'a> {
         self.model.inside.keys().choose(&mut self.rng).cloned()
     }
 
-    fn pick_role(&mut self) -> &'static str {
+    pub(super) fn pick_host_of_main_room(&mut self) -> Option<Credential> {
+        self.pick_valid(|one| one.is_host && one.room() == Some(MAIN_ROOM))
+    }
+
+    pub(super) fn pick_role(&mut self) -> &'static str {
         if self.rng.random_bool(0.6) { "host" } else { "guest" }
     }
 
     async fn make_link(&mut self) -> Option<String> {
         let role = self.pick_role();
-        let spec = json!({ "role": role });
+        let is_brief = role == "guest" && self.rng.random_bool(0.5);
+        let spec = json!({ "role": role, "validFor": is_brief.then_some(BRIEF_LINK_S) });
         let host = self.pick_valid(|one| one.is_host && one.kind != Kind::Link);
-        let (link, mut chain) = match host.filter(|_| self.rng.random_bool(0.8)) {
+
+        let link = match host.filter(|_| self.rng.random_bool(0.8)) {
             Some(host) => {
                 let path = format!("/v1/rooms/{}/invite-links", self.rooms[host.room()?]);
-                (self.client(&host).post(&path, spec).ok().await, host.chain)
+                let token = string(&self.client(&host).post(&path, spec).ok().await["token"]);
+                host.derive(token, Kind::Link, &format!("{role} link")).with_host(role == "host")
             }
-            None => (self.manage("POST", "invite-links", spec).await, Vec::new()),
+            None => {
+                let token = string(&self.manage("POST", "invite-links", spec).await["token"]);
+                Credential::link(token, role)
+            }
         };
-
-        chain.push(format!("{role} link"));
-        let what = format!("a link is made: {chain:?}");
-        let link = Credential::new(string(&link["token"]), Kind::Link, role == "host", chain);
-        self.model.credentials.push(link);
+        let what = format!("a link is made: {:?}, brief: {is_brief}", link.chain);
+        self.model.credentials.push(if is_brief { link.brief() } else { link });
         Some(what)
     }
 
@@ -126,12 +166,10 @@ impl<'a> Meeting<'a> {
 
         let person = string(&answer["identity"]);
         let has_token = answer["token"].is_string();
-        assert_eq!(has_token, self.model.gets_token_from_link(&person), "{answer}");
+        assert_eq!(has_token, self.model.gets_token_from_link(&person, &link), "{answer}");
         let what = format!("{person} knocks with {:?}", link.chain);
         if has_token {
-            let chain = [link.chain, vec![person]].concat();
-            let token = string(&answer["token"]);
-            let token = Credential::new(token, Kind::Derived(MAIN_ROOM), link.is_host, chain);
+            let token = link.derive(string(&answer["token"]), Kind::Derived(MAIN_ROOM), &person);
             self.model.credentials.push(token);
         }
         Some(what)
@@ -140,7 +178,14 @@ impl<'a> Meeting<'a> {
     async fn join(&mut self) -> Option<String> {
         let inside = self.model.inside.clone();
         let token =
-            self.pick_valid(|one| one.kind != Kind::Link && !inside.contains_key(one.bearer()))?;
+            self.pick_valid(|one| one.kind != Kind::Link && !inside.contains_key(one.bearer()));
+        self.join_with(token?).await
+    }
+
+    async fn join_with(&mut self, token: Credential) -> Option<String> {
+        if !self.model.may_join(&token) {
+            return None;
+        }
         let person = token.bearer().to_owned();
         let room = token.room()?;
 
@@ -158,9 +203,46 @@ impl<'a> Meeting<'a> {
 
     async fn leave(&mut self) -> Option<String> {
         let person = self.pick_inside()?;
-        self.model.inside.remove(&person);
-        self.visits.remove(&person)?.0.leave("CLIENT_INITIATED").await;
+        self.leave_as(&person).await
+    }
+
+    async fn leave_as(&mut self, person: &str) -> Option<String> {
+        self.model.inside.remove(person);
+        self.visits.remove(person)?.0.leave("CLIENT_INITIATED").await;
         Some(format!("{person} leaves"))
+    }
+
+    /// Leaves, and comes back with any earlier token that still joins.
+    async fn reload(&mut self, person: &str) -> Option<String> {
+        self.leave_as(person).await?;
+        let token = self.pick_valid(|one| one.bearer() == person)?;
+        self.join_with(token).await
+    }
+
+    async fn switch_lock(&mut self) -> Option<String> {
+        self.model.switch_lock();
+        self.manage("PATCH", "door", json!({ "locked": self.model.is_locked })).await;
+        Some(format!("locked: {}", self.model.is_locked))
+    }
+
+    /// Participants without media would not outlast it, so all leave first.
+    async fn take_recess(&mut self) -> Option<String> {
+        if self.has_had_recess || !self.broadcasts.is_idle() || self.machines.has_agent() {
+            return None;
+        }
+        while self.leave().await.is_some() {}
+        self.porter.leave("CLIENT_INITIATED").await;
+        // Empty breakout rooms close, and their chats with them.
+        for (credential, chat) in self.model.credentials.iter().zip(&mut self.chats) {
+            chat.take_if(|_| credential.room() != Some(MAIN_ROOM));
+        }
+
+        pass(RECESS).await;
+        self.has_had_recess = true;
+        self.model.expire_brief_links();
+        let token = host_token(&self.rooms[MAIN_ROOM], PORTER);
+        self.porter = SignalSocket::join(self.node, &token).await;
+        Some("all leave, and brief links expire".to_owned())
     }
 
     async fn revoke_links(&mut self) -> Option<String> {
@@ -206,7 +288,8 @@ impl<'a> Meeting<'a> {
         let update = json!({ "room": room, "identity": person, "permission": permission });
         self.node.room_admin(room).twirp("RoomService/UpdateParticipant", update).ok().await;
         self.model.silence(&person);
-        Some(format!("{person} loses canPublish"))
+        let reloaded = self.reload(&person).await.unwrap_or_else(|| "leaves".to_owned());
+        Some(format!("{person} loses canPublish, and {reloaded}"))
     }
 
     async fn assign(&mut self) -> Option<String> {

@@ -3,7 +3,7 @@
 mod dispatch;
 mod jobs;
 mod registration;
-mod worker;
+pub(crate) mod worker;
 
 use serde_json::{Value, json};
 

@@ -16,7 +16,7 @@ use crate::harness::{Node, Response, sign, until};
 const MESSAGES_MAX: usize = 64;
 
 /// A registered worker that takes every job. Dropping it breaks the connection without a word.
-pub(super) struct Worker {
+pub(crate) struct Worker {
     frames: mpsc::Sender<Message>,
     received: Arc<Mutex<Vec<Value>>>,
     _connection: AbortOnDropHandle<()>,
@@ -47,7 +47,7 @@ pub(super) fn decode(frame: &[u8]) -> Value {
 
 impl Worker {
     /// Registers for the agent of this name.
-    pub(super) async fn named(node: &Node, agent: &str) -> Self {
+    pub(crate) async fn named(node: &Node, agent: &str) -> Self {
         Self::register(node, json!({ "agentName": agent }), json!({})).await
     }
 
@@ -78,7 +78,7 @@ impl Worker {
     }
 
     /// Waits for the message of a kind that has this number, from 0.
-    pub(super) async fn nth(&self, kind: &str, number: usize) -> Value {
+    pub(crate) async fn nth(&self, kind: &str, number: usize) -> Value {
         let what = format!("the worker's {kind} number {number}");
         until(&what, async || self.all(kind).into_iter().nth(number)).await
     }

@@ -1,0 +1,84 @@
+//! Where the tokens and links of a meeting are tried: at the door, on routes, and in the chat.
+
+use serde_json::json;
+
+use super::{
+    model::{Credential, MAIN_ROOM},
+    steps::Meeting,
+};
+use crate::{
+    harness::ChatSocket,
+    rights::{
+        sequences::{Probe, is_accepted},
+        validate,
+    },
+};
+
+impl Meeting<'_> {
+    pub(super) async fn probe_tokens_and_links(&mut self) -> Vec<Probe> {
+        let mut chats = std::mem::take(&mut self.chats);
+        chats.resize_with(self.model.credentials.len(), || None);
+
+        let mut probes = Vec::new();
+        for (credential, chat) in self.model.credentials.iter().zip(&mut chats) {
+            let Credential { kind, chain, .. } = credential;
+            for mut probe in self.try_everywhere(credential, chat).await {
+                probe.what = format!("{}, {kind:?} by {chain:?}", probe.what);
+                probes.push(probe);
+            }
+        }
+        self.chats = chats;
+        probes
+    }
+
+    /// `chat` is the credential's socket in the chat of its room, while that should be open.
+    async fn try_everywhere(
+        &self,
+        credential: &Credential,
+        chat: &mut Option<ChatSocket>,
+    ) -> Vec<Probe> {
+        let holds = self.model.holds(credential);
+        let client = self.client(credential);
+        let Some(room) = credential.room().map(|room| &self.rooms[room]) else {
+            let knock = json!({ "device": "the secret of a passer-by", "cancel": true });
+            let path = format!("/v1/rooms/{}/knock", self.rooms[MAIN_ROOM]);
+            let status = client.post(&path, knock).await.status;
+            return vec![Probe::new("a knock", is_accepted(status), holds)];
+        };
+
+        let route = if credential.is_host { "door" } else { "audience" };
+        let status = client.get(&format!("/v1/rooms/{room}/{route}")).await.status;
+        let joins = is_accepted(validate(self.node, &credential.token).await);
+        let mut probes = vec![
+            Probe::new("a join", joins, self.model.may_join(credential)),
+            Probe::new("a request", is_accepted(status), holds),
+        ];
+
+        if credential.is_host {
+            // Only a host is told that the viewer is missing.
+            let invitation = client.post(&format!("/v1/rooms/{room}/invitations"), json!({}));
+            let is_heard = invitation.await.json["name"] == "IdentityMissing";
+            probes.push(Probe::new("an invitation", is_heard, holds));
+        }
+
+        let join = json!({ "liveJoin": { "room": room } });
+        match chat.take() {
+            Some(open) => {
+                probes.push(Probe::new("an open chat", open.pushes("liveEnded").is_empty(), holds));
+                if holds {
+                    *chat = Some(open);
+                } else {
+                    let returns = open.ask(join).await.is_ok();
+                    probes.push(Probe::new("a return to the chat", returns, false));
+                }
+            }
+            None if holds => {
+                let socket = ChatSocket::connect(&client, "browser").await;
+                probes.push(Probe::new("a new chat", socket.ask(join).await.is_ok(), true));
+                *chat = Some(socket);
+            }
+            None => {}
+        }
+        probes
+    }
+}
