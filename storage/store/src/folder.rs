@@ -86,9 +86,11 @@ impl Folder {
         }
 
         let key = VolumeKeys::of(collection).folder;
+        // Released versions let nodes share the folder of recordings. The usual one is in a node's
+        // data folder, where another id is damage.
+        let may_be_shared = collection == Collection::Recordings && settings.is_folder_configured;
         match folder.claim(key, node) {
-            // Released versions let nodes share the folder of recordings.
-            Err(shared @ FolderError::Shared { .. }) if collection == Collection::Recordings => {
+            Err(shared @ FolderError::Shared { .. }) if may_be_shared => {
                 let own = Self::at(folder.root.join(format!("node-{}", node.0)));
                 tracing::warn!(copies = ?own.root, "{shared}");
                 own.claim(key, node).map(|()| own)
@@ -378,6 +380,21 @@ mod tests {
     use state_machine::files::Variant;
 
     use super::*;
+
+    #[test]
+    fn only_a_configured_folder_of_recordings_may_name_another_node() {
+        let root = std::env::temp_dir().join(format!("stoa-{:016x}", rand::random::<u64>()));
+        let open = |configured: PathBuf, node| {
+            let settings =
+                VolumeSettings::new(&crate::Config::default(), configured, root.clone(), 0);
+            Folder::open(Collection::Recordings, &settings, NodeId(node))
+        };
+
+        open(root.clone(), 3).unwrap();
+        assert!(matches!(open(PathBuf::new(), 1), Err(FolderError::Shared { owner: 3, .. })));
+        assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
+        std::fs::remove_dir_all(root).unwrap();
+    }
 
     #[tokio::test]
     async fn a_copy_that_was_set_aside_comes_back_only_if_it_is_sound() {

@@ -139,7 +139,7 @@ scenario("an encrypted backup goes to S3, is pruned and checked without its key,
   await fails(backup, /is encrypted: give --encrypt-to/, aws);
   const names = await store.keys("of/");
   assert.equal(names.length, 7, `${names}`);
-  assert.match(`${await store.get("of/stoa/last-recorded")}`, /^[0-9a-f]+ \d+\n$/);
+  assert.match(`${await store.get("of/stoa/last-recorded")}`, /^[0-9a-f]+ \d+ [0-9a-f]+\n$/);
   for (const name of names.filter((name) => !/(\.manifest|\.files|\.sha256|last-recorded)$/.test(name))) {
     assert.match(`${await store.get(name)}`, /^age-encryption\.org\/v1\n/);
   }
