@@ -240,7 +240,8 @@ impl WhipState {
         match direction {
             MediaDirection::Whip => grant.kind = ParticipantKind::Ingress,
             MediaDirection::Whep => {
-                grant.permission.hidden = true;
+                // Hosts must see everybody who has come by a link or an invitation.
+                grant.permission.hidden |= caller.token.lineage().is_none();
                 grant.permission.can_publish = false;
                 grant.permission.can_publish_data = false;
             }

@@ -372,7 +372,8 @@ async fn set_state(
     let answer = async {
         let (parts, fields, bytes) = object(request).await?;
         caller(&chat, &parts).await?.backend_only()?;
-        let is_named = fields.values().any(|value| !value.is_null());
+        // ProtoJSON writes `{}` for false, and released programs enable an account by that.
+        let is_named = fields.is_empty() || fields.values().any(|value| !value.is_null());
         let set: pb::StateSet = read("StateSet", fields, &bytes)?;
         if !is_named {
             return Err(Error::field("disabled", "true or false is expected"));

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{HALL, LinkBearer, manage, present, refusal, string};
-use crate::harness::{Node, SECOND, SignalSocket, pass, simulate, until};
+use crate::harness::{Node, SECOND, SignalSocket, claims_of, pass, simulate, until};
 
 async fn decide(node: &Node, identity: &Value, decision: Value) {
     manage(node, "PATCH", &format!("visitors/{}", string(identity)), decision).await;
@@ -65,8 +65,13 @@ fn a_host_of_a_link_can_neither_hide_nor_get_a_new_name_past_a_permission() {
             let update = json!({ "room": "hall", "identity": admitted["identity"], "permission": permission });
             assert_eq!(host.twirp("RoomService/UpdateParticipant", update).await.status, status);
         }
-        let renamed = knock("Rude words").await;
-        assert_eq!(crate::harness::claims_of(string(&renamed["token"]))["name"], "Bob");
+        let name_at_knock =
+            async || claims_of(string(&knock("Rude words").await["token"]))["name"].take();
+        assert_eq!(name_at_knock().await, "Bob");
+
+        let rename = json!({ "room": "hall", "identity": admitted["identity"], "name": "Guest" });
+        node.room_admin("hall").twirp("RoomService/UpdateParticipant", rename).ok().await;
+        assert_eq!(name_at_knock().await, "Guest");
     });
 }
 

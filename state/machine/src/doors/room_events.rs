@@ -30,8 +30,11 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
             note_departure(tx, room, &who.identity, *reason);
         }
         EventKind::ParticipantJoined(who) if is_person(who) => note_join(tx, room, &who.identity),
-        EventKind::ParticipantChanged(who) if tx.sets_permission && who.identity.is_minted() => {
-            note_permission(tx, room, who);
+        EventKind::ParticipantChanged(who) if who.identity.is_minted() => {
+            if tx.sets_permission {
+                note_permission(tx, room, who);
+            }
+            note_fixed_name(tx, room, who);
         }
         EventKind::ParticipantChanged(who) if tx.sets_permission => {
             let meeting = tx.state().meeting_of(room).clone();
@@ -132,8 +135,7 @@ fn note_permission(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant)
 
     // As a decision of the door, it ends with the meeting.
     let mut door = tx.state().doors.of(room).cloned().unwrap_or_else(|| Door::new(room.clone()));
-    let mut visitor = visitors::visitor(tx, &door, &who.identity);
-    visitor.name.clone_from(&who.name);
+    let visitor = visitors::visitor(tx, &door, &who.identity);
     if !tx.state().standings.has_room(&door.room, &who.identity, Share::Decision)
         || visitors::remember(tx, &mut door, &visitor).is_err()
     {
@@ -146,4 +148,17 @@ fn note_permission(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant)
 
     let change = ParticipantAction::SetPermission { permission: who.permission.clone() };
     act_in_other_rooms(tx, &door, room, &who.identity, &change);
+}
+
+/// A guest who may not change their name gets it again at a knock. A host may have changed it.
+fn note_fixed_name(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant) {
+    let kept = tx.state().standing(room, &who.identity).and_then(|own| own.permission.as_ref());
+    let is_fixed = kept.is_some_and(|permission| !permission.can_update_metadata);
+    let Some(mut door) = tx.state().doors.of(room).filter(|_| is_fixed).cloned() else { return };
+
+    let mut visitor = visitors::visitor(tx, &door, &who.identity);
+    if visitor.name != who.name {
+        visitor.name.clone_from(&who.name);
+        let _has_a_row_already = visitors::remember(tx, &mut door, &visitor);
+    }
 }
