@@ -124,7 +124,7 @@ pub(crate) async fn record(
     State(admin): State<Arc<Admin>>,
     body: Bytes,
 ) -> Result<StatusCode, Error> {
-    let BackupReport { cluster, index, sum } =
+    let BackupReport { cluster, index, sum, incomplete } =
         serde_json::from_slice(&body).map_err(|error| malformed(error.to_string()))?;
     let sum = if sum.is_empty() { Ok(0) } else { u64::from_str_radix(&sum, 16) };
     let sum = sum.map_err(|_| malformed("sum: up to 16 hexadecimal digits are expected".into()))?;
@@ -139,7 +139,7 @@ pub(crate) async fn record(
     }
 
     let backup = StoredBackup { at: admin.cluster.now(), index };
-    admin.log.submit::<Backups>(&Command::Record { backup, sum }).await?;
+    admin.log.submit::<Backups>(&Command::Record { backup, sum, is_whole: !incomplete }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -185,6 +185,9 @@ pub(crate) struct BackupReport {
     /// The sum over its rows, in hexadecimal.
     #[serde(default)]
     pub(crate) sum: String,
+    /// It lacks files, and so does not count as the last backup.
+    #[serde(default)]
+    pub(crate) incomplete: bool,
 }
 
 /// Some recordings in the bucket of `live.store`, by name.

@@ -50,6 +50,8 @@ pub enum Command {
         backup: StoredBackup,
         /// The sum over its rows.
         sum: u64,
+        /// Only then is it the last backup.
+        is_whole: bool,
     },
 }
 
@@ -68,7 +70,7 @@ impl Domain for Backups {
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
-        let Command::Record { backup, sum } = command;
+        let Command::Record { backup, sum, is_whole } = command;
         let mark = BackupMark { index: backup.index, sum };
         RECORDED.put(tx, &mark.key(), &mark);
         let recorded = RECORDED.list(tx, &[], RECORDED_MAX + 1);
@@ -76,7 +78,7 @@ impl Domain for Backups {
             RECORDED.remove(tx, &oldest.key());
         }
 
-        if tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
+        if is_whole && tx.state().last_backup.is_none_or(|last| last.index <= backup.index) {
             LAST.put(tx, &[], &backup);
             tx.state_mut().last_backup = Some(backup);
         }
@@ -108,8 +110,10 @@ mod tests {
         let backups = [(1, 10), (2, 30), (3, 20)];
         let backups = backups.map(|(at, index)| StoredBackup { at: LogTime(at), index });
         for backup in backups {
-            replica.apply::<Backups>(&Command::Record { backup, sum: 7 }).unwrap();
+            replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: true }).unwrap();
         }
+        let backup = StoredBackup { at: LogTime(4), index: 40 };
+        replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: false }).unwrap();
         assert_eq!(State::read(&replica.rows).unwrap().last_backup, Some(backups[1]));
     }
 
@@ -118,7 +122,7 @@ mod tests {
         let mut replica = Replica::default();
         let record = |replica: &mut Replica, index| {
             let backup = StoredBackup { at: LogTime(1), index };
-            replica.apply::<Backups>(&Command::Record { backup, sum: 7 }).unwrap();
+            replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: true }).unwrap();
         };
         record(&mut replica, 10);
         record(&mut replica, 30);

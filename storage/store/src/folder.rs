@@ -51,6 +51,22 @@ pub enum FolderError {
         .0.display()
     )]
     DamagedMarker(PathBuf),
+    /// It holds the files of backups.
+    #[error("{key} {} is part of a location of backups: give the node a folder of its own", folder.display())]
+    OfBackups {
+        /// The key that names it.
+        key: &'static str,
+        /// Its path.
+        folder: PathBuf,
+    },
+    /// A process with this node's id uses it.
+    #[error("{key} {} is in use by a clone of this node: give each a folder of its own", folder.display())]
+    InUse {
+        /// The key that names it.
+        key: &'static str,
+        /// Its path.
+        folder: PathBuf,
+    },
     /// Another node uses it.
     #[error(
         "{key} belongs to node {owner}: give each node a folder of its own, or delete {} if that node is gone",
@@ -72,6 +88,8 @@ pub(crate) struct Folder {
     root: PathBuf,
     reads: DiskWatch,
     writes: DiskWatch,
+    /// Its marker, locked, if the folder is outside the data folder and so may be a clone's too.
+    lock: Option<std::fs::File>,
 }
 
 impl Folder {
@@ -80,27 +98,53 @@ impl Folder {
         settings: &VolumeSettings,
         node: NodeId,
     ) -> Result<Self, FolderError> {
-        let folder = Self::at(settings.folder.clone());
+        let mut folder = Self::at(settings.folder.clone());
         if !settings.is_folder_configured && !folder.root.exists() {
             return Ok(folder);
         }
 
         let key = VolumeKeys::of(collection).folder;
+        if is_part_of_backups(&folder.root) {
+            return Err(FolderError::OfBackups { key, folder: folder.root });
+        }
+
         // Released versions let nodes share the folder of recordings. The usual one is in a node's
         // data folder, where another id is damage.
         let may_be_shared = collection == Collection::Recordings && settings.is_folder_configured;
         match folder.claim(key, node) {
             Err(shared @ FolderError::Shared { .. }) if may_be_shared => {
-                let own = Self::at(folder.root.join(format!("node-{}", node.0)));
-                tracing::warn!(copies = ?own.root, "{shared}");
-                own.claim(key, node).map(|()| own)
+                folder = Self::at(folder.root.join(format!("node-{}", node.0)));
+                tracing::warn!(copies = ?folder.root, "{shared}");
+                folder.claim(key, node)?;
             }
-            claimed => claimed.map(|()| folder),
+            claimed => claimed?,
+        }
+        if settings.is_folder_configured {
+            folder.lock_marker(key)?;
+        }
+
+        if let Err(error) = std::fs::remove_dir_all(folder.scratch())
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            tracing::warn!(%error, "the scratch folder of files cannot be emptied");
+        }
+        Ok(folder)
+    }
+
+    /// A file system without locks gives no protection, and is no reason to refuse.
+    fn lock_marker(&mut self, key: &'static str) -> Result<(), FolderError> {
+        // NFS locks only files that are open for writing.
+        self.lock = std::fs::File::options().append(true).open(self.marker()).ok();
+        match self.lock.as_ref().map(std::fs::File::try_lock) {
+            Some(Err(std::fs::TryLockError::WouldBlock)) => {
+                Err(FolderError::InUse { key, folder: self.root.clone() })
+            }
+            _ => Ok(()),
         }
     }
 
     fn at(root: PathBuf) -> Self {
-        Self { root, reads: DiskWatch::default(), writes: DiskWatch::default() }
+        Self { root, reads: DiskWatch::default(), writes: DiskWatch::default(), lock: None }
     }
 
     /// Writes a node's id into a marker that has none. Nodes that shared a folder would take one
@@ -123,17 +167,10 @@ impl Folder {
 
         let text = String::from_utf8_lossy(&bytes);
         match text.lines().next().and_then(|line| line.parse::<u16>().ok()) {
-            Some(owner) if owner == node.0 => {}
-            Some(owner) => return Err(FolderError::Shared { key, marker, owner }),
-            None => return Err(FolderError::DamagedMarker(marker)),
+            Some(owner) if owner == node.0 => Ok(()),
+            Some(owner) => Err(FolderError::Shared { key, marker, owner }),
+            None => Err(FolderError::DamagedMarker(marker)),
         }
-
-        if let Err(error) = std::fs::remove_dir_all(self.scratch())
-            && error.kind() != io::ErrorKind::NotFound
-        {
-            tracing::warn!(%error, "the scratch folder of files cannot be emptied");
-        }
-        Ok(())
     }
 
     pub(crate) fn root(&self) -> &Path {
@@ -375,6 +412,16 @@ pub async fn stems_in<Id: FromStr + Ord + Send + 'static>(folder: PathBuf) -> io
     tokio::task::spawn_blocking(list).await?
 }
 
+/// Whether backups keep their files in a folder that no node has used yet. A node would take them
+/// for its own, and delete those that it does not need.
+#[must_use]
+pub fn is_part_of_backups(folder: &Path) -> bool {
+    let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    let has_usual_name = Collection::ALL.iter().any(|usual| folder.ends_with(usual.name()));
+    let lies_beside_rows = folder.with_file_name("rows").is_dir();
+    has_usual_name && lies_beside_rows && !Folder::at(folder).marker().exists()
+}
+
 #[cfg(test)]
 mod tests {
     use state_machine::files::Variant;
@@ -393,6 +440,25 @@ mod tests {
         open(root.clone(), 3).unwrap();
         assert!(matches!(open(PathBuf::new(), 1), Err(FolderError::Shared { owner: 3, .. })));
         assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
+        std::fs::remove_dir_all(root).unwrap();
+    }
+
+    #[test]
+    fn a_folder_of_backups_and_one_that_a_clone_uses_are_refused() {
+        let root = std::env::temp_dir().join(format!("stoa-{:016x}", rand::random::<u64>()));
+        let open = |name: &str| {
+            let config = crate::Config::default();
+            let settings = VolumeSettings::new(&config, root.join(name), PathBuf::new(), 0);
+            Folder::open(Collection::Files, &settings, NodeId(1))
+        };
+        for name in ["rows", "files"] {
+            std::fs::create_dir_all(root.join(name)).unwrap();
+        }
+        std::os::unix::fs::symlink(root.join("files"), root.join("link")).unwrap();
+        assert!(matches!(open("link"), Err(FolderError::OfBackups { .. })));
+
+        let _original = open("chat").unwrap();
+        assert!(matches!(open("chat"), Err(FolderError::InUse { .. })));
         std::fs::remove_dir_all(root).unwrap();
     }
 

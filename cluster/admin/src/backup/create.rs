@@ -144,24 +144,27 @@ async fn write_locked(
     }
 
     show_faults(&faults)?;
-    ensure!(faults.is_empty(), "the backup is not whole");
-    if rows.is_unconfirmed {
-        return Ok(());
-    }
+    let is_whole = faults.is_empty();
+    let is_recorded =
+        !rows.is_unconfirmed && record(target, location, &rows.position, is_whole).await;
+    ensure!(is_whole, "the backup is not whole");
 
     // Under the old receipt, a copy of the cluster that was made since would pass for it.
-    let recorded = async {
-        report(target, &rows.position).await?;
-        receipt::write(location, &rows.position).await
-    };
-    if let Err(error) = recorded.await {
-        warn(&format!(
-            "the backup is stored, but not recorded, so no older one is deleted: {error:#}"
-        ));
-    } else if let Some(retention) = options.retention {
+    if let Some(retention) = options.retention.filter(|_| is_recorded) {
         prune(location, lock, &name, retention).await?;
     }
     Ok(())
+}
+
+/// Has cluster and location note a backup, and returns whether that worked.
+async fn record(target: &Client, location: &Location, backup: &Position, is_whole: bool) -> bool {
+    let recorded = async {
+        report(target, backup, is_whole).await?;
+        receipt::write(location, backup).await
+    };
+    let Err(error) = recorded.await else { return true };
+    warn(&format!("the backup is stored, but not recorded, so no older one is deleted: {error:#}"));
+    false
 }
 
 /// Takes the rows, and copies the shared files that the location lacks.
@@ -307,9 +310,14 @@ async fn encode_rows(rows: &Rows, encoder: &Encoder, into: &LocalFile) -> anyhow
 }
 
 /// Tells the cluster that it has a backup. Below feature level 5 it has no id, and keeps no record.
-async fn report(target: &Client, position: &Position) -> anyhow::Result<()> {
+async fn report(target: &Client, position: &Position, is_whole: bool) -> anyhow::Result<()> {
     let Some(cluster) = position.cluster.clone() else { return Ok(()) };
-    let report = BackupReport { cluster, index: position.index, sum: position.sum.clone() };
+    let report = BackupReport {
+        cluster,
+        index: position.index,
+        sum: position.sum.clone(),
+        incomplete: !is_whole,
+    };
     let body = serde_json::to_vec(&report)?;
     target.ask(Method::POST, "/v1/backup/stored", Some(body), Some(ANSWER_WITHIN)).await?;
     Ok(())

@@ -130,7 +130,8 @@ impl Lock {
 
 /// The key of another lease that has not expired. Only the store's clock is compared.
 async fn find_rival(bucket: &Bucket, own: &str, now_ms: u64) -> std::io::Result<Option<String>> {
-    for lease in bucket.list(LEASES, "", usize::MAX).await? {
+    let listed = bucket.list(LEASES, "", usize::MAX).await?;
+    for lease in listed.into_iter().filter(|file| is_lease(&file.name)) {
         if lease.modified_ms + EXPIRES_AFTER_MS < now_ms {
             bucket.delete(&lease.name).await?;
         } else if lease.name != own {
@@ -138,6 +139,16 @@ async fn find_rival(bucket: &Bucket, own: &str, now_ms: u64) -> std::io::Result<
         }
     }
     Ok(None)
+}
+
+/// Other programs keep their locks in a folder of the same name.
+fn is_lease(key: &str) -> bool {
+    let name = key.strip_prefix(LEASES).and_then(|rest| rest.strip_prefix('/'));
+    name.and_then(|name| name.split_once('-')).is_some_and(|(at_ms, random)| {
+        at_ms.parse::<u64>().is_ok()
+            && random.len() == 16
+            && u64::from_str_radix(random, 16).is_ok()
+    })
 }
 
 async fn keep_renewing(lease: Arc<Lease>) {
@@ -150,7 +161,13 @@ async fn keep_renewing(lease: Arc<Lease>) {
 
 #[cfg(test)]
 mod tests {
-    use super::{EXPIRES_AFTER_MS, Renewals};
+    use super::{EXPIRES_AFTER_MS, Renewals, is_lease};
+
+    #[test]
+    fn the_files_of_other_programs_are_no_leases() {
+        assert!(is_lease("locks/1798430400000-00c0ffee00c0ffee"));
+        assert!(!is_lease("locks/00c0ffee00c0ffee") && !is_lease("locks/doors/2027-plan.pdf"));
+    }
 
     #[test]
     fn a_lease_that_has_expired_once_stays_lapsed() {

@@ -12,7 +12,7 @@ use super::{location::Location, position::Position, rows::Rows};
 
 /// In the location: the cluster's id, and the last entry and the sum of the backup that it has
 /// recorded.
-const RECEIPT: &str = "last-recorded";
+pub(super) const RECEIPT: &str = "last-recorded";
 
 /// Notes that the cluster has recorded a backup.
 pub(super) async fn write(location: &Location, backup: &Position) -> anyhow::Result<()> {

@@ -58,11 +58,11 @@ pub struct Restoration {
 pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let source = Source::find(given, &into.identities).await?;
     // The node would take the backup's files for its own, and delete those that it does not need.
-    let folders = Collection::ALL.map(|collection| into.store.volume(collection).folder.parent());
-    for folder in folders.into_iter().flatten().chain([into.data.as_path()]) {
+    for collection in Collection::ALL {
+        let folder = &into.store.volume(collection).folder;
         ensure!(
-            !folder.join("rows").is_dir(),
-            "{} is a folder of backups: give the node folders outside it",
+            !storage_store::is_part_of_backups(folder),
+            "{} is part of a location of backups: give the node folders outside it",
             folder.display()
         );
     }

@@ -17,8 +17,8 @@ use super::{
     uploaded::UPLOADED,
 };
 
-/// The files by which a node marks a folder or a bucket as its own.
-const STAMPS: [&str; 3] = ["node", "cluster", ".stoa-cluster"];
+/// The files by which a node, or another location, marks a folder or a bucket as its own.
+const STAMPS: [&str; 4] = ["node", "cluster", ".stoa-cluster", super::receipt::RECEIPT];
 
 /// A locked location, and how new files in it are encoded.
 pub(super) struct Writer<'a> {
@@ -133,7 +133,9 @@ pub(super) async fn list_shared(location: &Location) -> anyhow::Result<BTreeMap<
     let is_stamp = |key: &&String| key.rsplit('/').next().is_some_and(|it| STAMPS.contains(&it));
     if let Some(stamp) = files.keys().find(is_stamp) {
         let stamp = location.show(stamp);
-        anyhow::bail!("a node keeps its own files beside {stamp}: back up to another location");
+        anyhow::bail!(
+            "a node or another backup keeps its files beside {stamp}: use another location"
+        );
     }
     files.retain(|key, _| key.starts_with(UPLOADED) || key.split('/').nth(1) == Some("stored"));
     Ok(files)
