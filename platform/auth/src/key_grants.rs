@@ -12,6 +12,8 @@ pub const WATCHES_CLAIM: &str = "watches";
 pub const INVITED_CLAIM: &str = "invited";
 /// The claim of a viewer who may ask to be told when a stream begins.
 pub const REMINDS_CLAIM: &str = "reminds";
+/// The claim of an agent's token that names its job.
+pub const JOB_CLAIM: &str = "agentJob";
 pub(crate) const LIBRARY_CLAIM: &str = "library";
 
 /// A grant that an API key may be allowed to sign.

@@ -38,7 +38,7 @@ pub mod viewing;
 mod written_claims;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
-pub use key_grants::{INVITED_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, WATCHES_CLAIM};
+pub use key_grants::{INVITED_CLAIM, JOB_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, WATCHES_CLAIM};
 pub use key_settings::{KeyGrantsError, KeySettings};
 pub use reloadable::Reloadable;
 pub use rotation::{KeyHistory, KeySnapshot};
@@ -86,6 +86,9 @@ pub enum AuthError {
     /// It is a viewer's pass, and its broadcast has ended.
     #[error("the broadcast that this pass is for has ended")]
     OffAir,
+    /// It is an agent's, whose job has ended.
+    #[error("the job of this agent is over")]
+    JobOver,
     /// It is an invite link that has ended, or has come through one.
     #[error("the invite link has expired or was revoked, or whoever made it was removed")]
     LinkEnded,
@@ -118,6 +121,7 @@ impl AuthError {
             | Self::Revoked
             | Self::LinkEnded
             | Self::LeftBreakout
+            | Self::JobOver
             | Self::OffAir => ErrorCode::TokenExpired,
             Self::KeyNotPermitted { .. } => ErrorCode::KeyNotPermitted,
         }

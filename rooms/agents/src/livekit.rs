@@ -3,7 +3,7 @@
 
 use livekit_protocol as pb;
 use pb::{server_message::Message as ServerMessage, worker_message::Message as WorkerMessage};
-use platform_auth::{Description, Token};
+use platform_auth::{Description, JOB_CLAIM, Token};
 use prost::Message as _;
 use proto::{
     grant::Permission,
@@ -24,8 +24,6 @@ use crate::host::Report;
 
 /// The version of the worker protocol.
 pub const AGENT_PROTOCOL: i32 = 1;
-/// The claim of an agent's token that names its job.
-pub const JOB_CLAIM: &str = "agentJob";
 /// The attribute by which front ends tell agents apart.
 const AGENT_NAME_ATTRIBUTE: &str = "lk.agent_name";
 /// How long the token of a job can be used to join. The session refreshes it.

@@ -8,8 +8,11 @@ use proto::{
     time::LogTime,
 };
 
-use crate::State;
 pub use crate::standing_table::{STANDINGS_MAX, STANDINGS_OF_MEETING_MAX, Standing, StandingTable};
+use crate::{
+    State,
+    agent_model::{JobKey, Outcome, REJOIN_WITHIN, Status},
+};
 
 /// What counts of a verified token that names a room and an identity.
 #[derive(Clone, Copy, Debug)]
@@ -98,6 +101,22 @@ impl State {
             return Err(Lapse::KeptOut);
         }
         Ok(())
+    }
+
+    /// Whether the token of an agent has ended with its job.
+    #[must_use]
+    pub fn is_job_over(&self, job: &JobKey, agent: &Identity, now: LogTime) -> bool {
+        let is_inside = self.rooms.participant(&job.room, agent).is_some();
+        match self.agents.job(job).map(|job| &job.status) {
+            Some(Status::Waiting { .. } | Status::Running(_)) => false,
+            // An SDK that reconnects in full says good-bye first.
+            Some(Status::Ended { outcome: Outcome::Succeeded, at, .. }) => {
+                !is_inside && now >= *at + REJOIN_WITHIN
+            }
+            Some(Status::Stopping { .. } | Status::Ended { .. }) => true,
+            // It was moved here from the room of its job.
+            None => !is_inside,
+        }
     }
 
     /// Judges what Stoa has derived for somebody.

@@ -14,15 +14,15 @@ use axum::{
     response::Response,
     routing::get,
 };
-use platform_auth::{KeyGrant, KeySnapshot};
+use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
 use platform_http::{Caller, Error, client_address::address, overloaded};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
     level::Level,
 };
-use rooms_agents::{AgentService, livekit::JOB_CLAIM};
-use state_machine::agents::{Job, JobKey, Presence, Status};
+use rooms_agents::AgentService;
+use state_machine::agents::{Job, JobKey, Presence};
 use tokio::time::{Instant, timeout};
 
 use self::socket::WorkerSocket;
@@ -45,9 +45,9 @@ pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
     running.any(|run| run.identity == *identity && run.presence == Presence::Expected)
 }
 
-/// Refuses the token of an agent whose job was cancelled or given to another. Its worker may not
-/// have heard of that, or not have stopped it in time.
-pub(crate) async fn check_job(
+/// Refuses the join of an agent whose job was given to another with the same identity. That one's
+/// presence keeps the token valid elsewhere.
+pub(crate) fn check_job(
     shared: &GatewayState,
     caller: &Caller,
     room: &RoomName,
@@ -56,18 +56,7 @@ pub(crate) async fn check_job(
         return Ok(());
     };
     let key = JobKey { room: room.clone(), id: id.to_owned() };
-    let is_current = || {
-        let state = shared.log.state();
-        state.agents.job(&key).is_some_and(|job| !matches!(job.status, Status::Stopping { .. }))
-    };
-    if !is_current() {
-        // This node may not know the job yet.
-        shared.log.linearizable().await?;
-    }
-    if is_current() {
-        return Ok(());
-    }
-    Err(NodeError::new(ErrorCode::TokenExpired, "the job of this agent is over").into())
+    shared.log.state().agents.job(&key).map(drop).ok_or_else(|| AuthError::JobOver.into())
 }
 
 async fn enter(

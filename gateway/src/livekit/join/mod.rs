@@ -104,12 +104,12 @@ fn refuse(parts: &Parts, error: &Error) -> Response {
 }
 
 async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
-    let mut visit = AuthorizedJoin::read(shared, parts)?;
+    let mut visit = AuthorizedJoin::read_current(shared, parts).await?;
     if shared.draining() {
         return Err(Error::Draining);
     }
     visit.pass_door(shared, parts).await?;
-    agents::check_job(shared, &visit.caller, &visit.room).await?;
+    agents::check_job(shared, &visit.caller, &visit.room)?;
     let (token, grant) = (visit.caller.dates(), Box::new(visit.caller.0.grant));
     let (room, identity) = (visit.room, visit.identity);
     let ask = |reply| node_api::Request::Validate { room, identity, grant, token, reply };
@@ -121,7 +121,7 @@ async fn admit(
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
-    let mut visit = AuthorizedJoin::read(shared, parts)?;
+    let mut visit = AuthorizedJoin::read_current(shared, parts).await?;
     let permit = shared.limiter.socket()?;
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade
@@ -137,7 +137,7 @@ async fn admit(
         return Err(Error::Draining);
     }
     visit.pass_door(shared, parts).await?;
-    agents::check_job(shared, &visit.caller, &visit.room).await?;
+    agents::check_job(shared, &visit.caller, &visit.room)?;
     agents::dispatch::for_token(shared, &visit.caller, &visit.room, &visit.identity).await?;
     let arrivals = join(shared, visit).await?;
     Ok(upgrade.on_upgrade(async move |socket| {
@@ -201,6 +201,16 @@ struct AuthorizedJoin {
 }
 
 impl AuthorizedJoin {
+    /// An agent may come before this node knows its job.
+    async fn read_current(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
+        match Self::read(shared, parts) {
+            Err(Error::Auth(platform_auth::AuthError::JobOver)) => {}
+            read => return read,
+        }
+        shared.log.linearizable().await?;
+        Self::read(shared, parts)
+    }
+
     fn read(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
         // One host of workers starts more agents in a burst than an address may otherwise bring.

@@ -184,13 +184,14 @@ async fn enter(
     check_enabled(chat)?;
     let user = acting_user(caller)?;
     let command = calls::Command { conversation, action };
-    let command = match caller.actor() {
-        Actor::User { session: Some(login), .. }
-            if chat.shared.log.level() >= Level::RELEASE_0_4 =>
-        {
-            Command::CallByLogin { command, user: user.clone(), login }
-        }
-        Actor::User { .. } | Actor::Backend { .. } => Command::Call(command),
+    let login = match caller.actor() {
+        Actor::User { session, .. } => session,
+        Actor::Backend { .. } => None,
+    };
+    let command = if chat.shared.log.level() >= Level::RELEASE_0_4 {
+        Command::CallByLogin { command, user: user.clone(), login }
+    } else {
+        Command::Call(command)
     };
     let call = submit(chat, &command).await?;
     let token = room_token(chat, &call, user).await?;

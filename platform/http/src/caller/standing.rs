@@ -1,13 +1,14 @@
 //! Holds a room's token against the standings of its bearer and of what it was derived from.
 
 use platform_auth::{
-    AuthError, Claims, LEEWAY_S,
+    AuthError, Claims, JOB_CLAIM, LEEWAY_S,
     invite_link::Role,
     lineage::{Lineage, SOURCES_MAX},
 };
 use proto::{egress::Egress, error::ErrorCode, grant::Permission, id::EgressId, level::Level};
 use state_machine::{
     State,
+    agents::JobKey,
     standings::{Derivation, Lapse, RoomCredential},
 };
 
@@ -67,6 +68,13 @@ impl Authenticator {
         let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
             return Ok(());
         };
+
+        if let Some(id) = claims.token.other.get(JOB_CLAIM).and_then(|claim| claim.as_str()) {
+            let job = JobKey { room: room.clone(), id: id.to_owned() };
+            if state.is_job_over(&job, identity, self.log.log_time()) {
+                return Err(AuthError::JobOver.into());
+            }
+        }
 
         // Below that level, nothing says who has been in the call, or belongs into which room.
         let has_standings = self.log.level() >= Level::RELEASE_0_4;

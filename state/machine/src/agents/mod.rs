@@ -32,7 +32,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 pub use self::{creation::id_from, dispatches::missing_specs};
-use crate::{Domain, Tick, Transaction, agent_table};
+use crate::{Domain, Tick, Transaction, agent_table, standing_table};
 pub use crate::{
     agent_model::{
         Assignment, Dispatch, DispatchSpec, JOIN_WITHIN, Job, JobKey, JobType, Outcome, Pool,
@@ -258,11 +258,15 @@ fn remove_pool(tx: &mut Transaction<'_>, pool: &Pool) {
 
 fn put_job(tx: &mut Transaction<'_>, job: Job) {
     tx.emit::<Agents>(vec![Event::JobChanged(job.key.clone())]);
+    if !matches!(job.status, Status::Waiting { .. } | Status::Running(_)) {
+        standing_table::announce_change(tx, &job.key.room, None);
+    }
     agent_table::put_job(tx, job);
 }
 
 fn remove_job(tx: &mut Transaction<'_>, key: &JobKey) {
     tx.emit::<Agents>(vec![Event::JobChanged(key.clone())]);
+    standing_table::announce_change(tx, &key.room, None);
     agent_table::remove_job(tx, key);
 }
 

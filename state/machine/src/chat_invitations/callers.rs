@@ -41,8 +41,8 @@ struct Caller {
     conversation: ConversationId,
     user: UserId,
     room: RoomName,
-    /// The logins that have fetched a token. Tokens that a back end signs have none.
-    logins: Vec<SessionId>,
+    /// The logins that have fetched a token. `None` stands for all that a back end has signed.
+    logins: Vec<Option<SessionId>>,
 }
 
 /// What a user may do in the call of a conversation. Who is muted in the group only listens.
@@ -103,7 +103,7 @@ pub(super) fn note_login(
     tx: &mut Transaction<'_>,
     conversation: &ConversationId,
     user: &UserId,
-    login: SessionId,
+    login: Option<SessionId>,
 ) {
     if let Some(mut caller) = find(tx, conversation, user)
         && !caller.logins.contains(&login)
@@ -128,10 +128,10 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[Event]) {
             // Its tokens are revoked. A login that is spared, as by a new password, stays.
             Event::AccountChanged { user, state, .. } => {
                 let is_active = *state == AccountState::Active;
-                put_out_of_calls(tx, user, |caller| !is_active || caller.logins.is_empty());
+                put_out_of_calls(tx, user, |caller| !is_active || caller.logins.contains(&None));
             }
             Event::SessionEnded { user, session, .. } => {
-                put_out_of_calls(tx, user, |caller| caller.logins.contains(session));
+                put_out_of_calls(tx, user, |caller| caller.logins.contains(&Some(*session)));
             }
             Event::Changed { entity: Entity::Block(blocked), .. } => {
                 let callers = BY_USER.list(tx, &key(&[blocked.as_str()]), usize::MAX);

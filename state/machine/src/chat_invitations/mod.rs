@@ -25,14 +25,14 @@ pub enum Command {
     Call(calls::Command),
     /// About a group's link.
     Link(links::Command),
-    /// As `Call`, for a user who enters with a login, and stays only while that lasts.
+    /// As `Call`, for a user who enters, and stays only while their login lasts.
     CallByLogin {
         /// Starts, answers or joins.
         command: calls::Command,
         /// The user.
         user: UserId,
-        /// The login.
-        login: SessionId,
+        /// The login; `None` with a token of the back end.
+        login: Option<SessionId>,
     },
 }
 

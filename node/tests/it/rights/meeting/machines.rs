@@ -8,7 +8,7 @@ use super::{
     steps::Meeting,
 };
 use crate::{
-    harness::SignalSocket,
+    harness::{ChatSocket, SignalSocket},
     rights::{
         sequences::{Probe, is_accepted, string},
         validate,
@@ -20,6 +20,8 @@ use crate::{
 pub(super) struct Machines {
     /// The last one is that of the running agent, if there is one.
     agent_tokens: Vec<String>,
+    /// One for each token.
+    agent_chats: Vec<ChatSocket>,
     agent: Option<Agent>,
     ingress_keys: Vec<IngressKey>,
 }
@@ -63,12 +65,24 @@ impl Meeting<'_> {
     }
 
     pub(super) async fn probe_machines(&self) -> Vec<Probe> {
-        let Machines { agent_tokens, agent, ingress_keys } = &self.machines;
+        let Machines { agent_tokens, agent, ingress_keys, .. } = &self.machines;
         let mut probes = Vec::new();
         for (place, token) in agent_tokens.iter().enumerate() {
             let runs = agent.is_some() && place + 1 == agent_tokens.len();
             let joins = is_accepted(validate(self.node, token).await);
             probes.push(Probe::new(format!("a join of agent {place}"), joins, runs));
+            let path = format!("/v1/rooms/{}/audience", self.rooms[MAIN_ROOM]);
+            let status = self.node.anonymous().with_token(token).get(&path).await.status;
+            probes.push(Probe::new(
+                format!("a request of agent {place}"),
+                is_accepted(status),
+                runs,
+            ));
+        }
+        for (place, chat) in self.machines.agent_chats.iter().enumerate() {
+            let runs = agent.is_some() && place + 1 == agent_tokens.len();
+            let is_open = chat.pushes("liveEnded").is_empty();
+            probes.push(Probe::new(format!("the chat of agent {place}"), is_open, runs));
         }
 
         let endpoint = format!("/whip/{}", self.rooms[MAIN_ROOM]);
@@ -106,6 +120,9 @@ impl Meeting<'_> {
 
         let token = string(&worker.nth("assignment", 0).await["token"]);
         let socket = SignalSocket::join(self.node, &token).await;
+        let chat = ChatSocket::connect(&self.node.anonymous().with_token(&token), "agent").await;
+        chat.ok(json!({ "liveJoin": { "room": room } })).await;
+        self.machines.agent_chats.push(chat);
         self.machines.agent_tokens.push(token);
         self.machines.agent = Some(Agent { dispatch, socket, _worker: worker });
         Some("an agent joins".to_owned())
