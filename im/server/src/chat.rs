@@ -35,7 +35,10 @@ use proto::{
     },
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
-use state_machine::{chat_invitations::ChatInvitations, egress::Egresses, stream_bans::StreamBans};
+use state_machine::{
+    chat_invitations::ChatInvitations, egress::Egresses, operators::Operators,
+    stream_bans::StreamBans,
+};
 use tokio::{
     sync::{Notify, oneshot},
     time::{Instant, sleep_until},
@@ -148,6 +151,7 @@ impl Chat {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         let mut invitations = self.shared.log.subscribe::<ChatInvitations>();
         let mut egresses = self.shared.log.subscribe::<Egresses>();
+        let mut operators = self.shared.log.subscribe::<Operators>();
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
         loop {
             let hub_at = self.hub.lock().poll_timeout();
@@ -165,6 +169,7 @@ impl Chat {
                 news = self.config.calls.next() => self.on_calls(news),
                 update = invitations.next() => self.push_calls(update),
                 update = egresses.next() => self.follow_broadcasts(update),
+                _rights_lost = operators.next() => self.check_room_tokens(None),
                 update = stream_bans.next() => self.follow_stream_bans(update),
             }
             let now = Instant::now();
@@ -215,8 +220,9 @@ impl Chat {
         });
     }
 
-    /// Ends what no event has ended: a link expires silently, and a snapshot skips events.
-    pub(crate) fn check_room_tokens(&self, session: u128) {
+    /// Checks the room tokens of one session, or of all. Each ping does that for its session, since
+    /// a link expires without an event, and a snapshot skips events.
+    pub(crate) fn check_room_tokens(&self, session: Option<u128>) {
         let has_ended = |token: &Claims| self.right_in_live_chat(token) == TokenRight::Ended;
         self.live(|live| live.end_lapsed(Instant::now(), session, has_ended));
     }

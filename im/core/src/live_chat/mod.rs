@@ -397,15 +397,25 @@ impl LiveChats {
         }
     }
 
-    /// Removes a session from the live chats whose room tokens have ended.
-    pub fn end_lapsed(&mut self, now: Instant, session: u128, has_ended: impl Fn(&Claims) -> bool) {
+    /// Removes the members whose room tokens have ended, from the live chats in which that is so for
+    /// one session, or from all for `None`.
+    pub fn end_lapsed(
+        &mut self,
+        now: Instant,
+        session: Option<u128>,
+        has_ended: impl Fn(&Claims) -> bool,
+    ) {
         let is_lapsed =
             |member: &ChatMember| member.room_token.as_ref().is_some_and(|own| has_ended(&own.0));
-        let is_lapsed_in = |room: &&LiveChatId| {
-            self.edges.get(*room).and_then(|edge| edge.speaker(session)).is_some_and(is_lapsed)
+        let rooms: Vec<LiveChatId> = match session {
+            None => self.edges.keys().cloned().collect(),
+            Some(session) => {
+                let speaker = |room| self.edges.get(room)?.speaker(session);
+                let joined = self.joined.get(&session).into_iter().flatten();
+                joined.filter(|room| speaker(*room).is_some_and(is_lapsed)).cloned().collect()
+            }
         };
-        let joined = self.joined.get(&session).into_iter().flatten();
-        for room in joined.filter(is_lapsed_in).cloned().collect::<Vec<_>>() {
+        for room in rooms {
             self.kick(now, &room, is_lapsed);
         }
     }

@@ -8,7 +8,7 @@ mod rights;
 mod tests;
 
 use alloc::{format, string::String, vec::Vec};
-use core::{convert::Infallible, time::Duration};
+use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
@@ -189,6 +189,10 @@ pub enum Command {
     Demote(Credential, Role),
 }
 
+/// An operator was removed, disabled or demoted, which ends the invite links that it has made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RightsLost;
+
 /// The domain of operators.
 pub struct Operators;
 
@@ -198,7 +202,7 @@ impl Domain for Operators {
     /// The operator after the command, or before its removal.
     type Output = Operator;
     type Reject = NodeError;
-    type Event = Infallible;
+    type Event = RightsLost;
 
     fn level(command: &Command) -> Level {
         match command {

@@ -1,13 +1,13 @@
 //! Since when each operator has had its rights. It is in memory, because every token that an
 //! operator has derived is held against it.
 
-use alloc::{string::String, vec::Vec};
+use alloc::{string::String, vec};
 
 use proto::{level::Level, store::View};
 use state_rooms::shared::SharedMap;
 
-use super::{Operator, Operators, all, find};
-use crate::{Table, Transaction, standing_table};
+use super::{Operator, Operators, RightsLost, all, find};
+use crate::{Table, Transaction};
 
 /// By name: the name, and the first second after the operator's latest loss of rights.
 const LOSSES: Table<(String, u64)> = Table::of::<Operators>(1);
@@ -59,12 +59,7 @@ pub(super) fn note_loss(tx: &mut Transaction<'_>, operator: &Operator) {
 
     let since_s = rights_since_s(tx, operator).max(now_s) + 1;
     LOSSES.put(tx, operator.name.as_bytes(), &(operator.name.clone(), since_s));
-
-    // Nothing lists the meetings that the operator has made links for.
-    let rooms = tx.state().rooms.rooms().map(|room| room.name);
-    for meeting in rooms.filter(|room| room.main_room() == room.as_str()).collect::<Vec<_>>() {
-        standing_table::announce_change(tx, &meeting, None);
-    }
+    tx.emit::<Operators>(vec![RightsLost]);
 }
 
 /// Brings the table in memory up to an operator's rows.

@@ -205,7 +205,7 @@ impl ChatConnection {
             return Ok(());
         }
         self.mailbox.trim(now);
-        self.chat.check_room_tokens(self.mailbox.id);
+        self.chat.check_room_tokens(Some(self.mailbox.id));
         if self.misses >= MISSES_MAX {
             return Err(Close::Idle);
         }
