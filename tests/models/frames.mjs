@@ -69,7 +69,7 @@ function workersSeconds(node) {
 }
 
 let exported = 0;
-/** Runs a step on a file in `scratch`. Returns the path of its first result, and the processor time of its workers. */
+/** Runs a step on a file in `scratch`. Returns it with its first result's path, and its workers' processor time. */
 export async function runStep(node, input, kind, parameters) {
   const client = new LibraryClient(node);
   const before = workersSeconds(node);
@@ -81,5 +81,5 @@ export async function runStep(node, input, kind, parameters) {
   await until(`the step ${kind}`, hasEnded, STEP_MS_MAX);
   const [step] = (await client.ended(id)).steps;
   assert.equal(step.state, "done", JSON.stringify(step.fault));
-  return { path: step.files?.[0] && join(scratch, step.files[0].object.path), cpuSeconds: workersSeconds(node) - before };
+  return { ...step, path: step.files?.[0] && join(scratch, step.files[0].object.path), cpuSeconds: workersSeconds(node) - before };
 }

@@ -72,3 +72,19 @@ test("base gets fewer than 15 % of read words wrong, silence stays empty, and hl
   const shown = await cuesInHlsJs(shared.chromium, api.url(urls.hls), cues.length, (page) => page);
   assert.deepEqual([shown.language, shown.texts.length], ["en", cues.length]);
 });
+
+test("speech after 32 s of music keeps its language and its time", { timeout: 3_600_000 }, async () => {
+  const [words, path] = [join(scratch, "words.wav"), join(scratch, "show.wav")];
+  await run("espeak-ng", ["-v", "en-us", "-s", "140", "-w", words, PARAGRAPHS[0]]);
+  const tune = "aevalsrc='0.2*exp(-3*mod(t,0.5))*sin(2*PI*220*pow(2,mod(floor(t*2)*5,12)/12)*t)':s=22050:d=32";
+  await ffmpeg("-i", words, "-filter_complex", `${tune}[tune];[tune][0]concat=v=0:a=1`, path);
+
+  const api = new LibraryClient(shared.node);
+  const asset = await api.upload(path);
+  const { id } = await api.ask("POST", "/v1/tasks", { input: { asset: asset.id }, steps: [{ kind: "subtitles" }] });
+  await until("the transcription", async () => (await api.ask("GET", `/v1/tasks/${id}?wait=20`)).finishedAt, 3_000_000);
+  const [{ found }] = (await api.ended(id)).steps;
+
+  const [first] = readCues(await (await fetch(api.url((await api.play(asset.id)).subtitles.en))).text());
+  assert.ok(first.start > 31 && found.music > 30, JSON.stringify([first, found]));
+});

@@ -107,6 +107,16 @@ for (const [index, [name, [texts, options]]] of Object.entries(VIDEOS).entries()
   });
 }
 
+test("Russian is refused, whether it is named or only seen, and it can be erased", async () => {
+  const texts = ["Он сказал, что вернётся завтра.", "В ветвях сидит сова", "Где ты был вчера вечером?"];
+  const { path } = await burntIn("russian", timed(texts), { backdrop: "coffee" });
+
+  await assert.rejects(runStep(shared.node, path, "subtitles", { source: "picture", language: "ru" }), /Unsupported.*cannot read Russian/);
+  await assert.rejects(runStep(shared.node, path, "subtitles", { source: "picture" }), /Unsupported.*lines of subtitles could not be read/);
+  const { erased } = await runStep(shared.node, path, "transcode", { video: { speed: "fastest" }, picture: { erase: [{ subtitles: true }] } });
+  assert.equal(erased[0].count, texts.length);
+});
+
 test("the text of slides reaches the summary, without their footer", async (t) => {
   const slides = [
     ["Keeping bees in the city", "A hive needs 2 square metres", "Ask your neighbours first", "Register with the vet's office"],

@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use crate::{
     Fault,
     asset::FileRole,
+    findings::Findings,
     info::MediaInfo,
     inspection::InspectionReport,
     location::{MediaInput, MediaOutput, ObjectPath},
@@ -276,6 +277,9 @@ pub struct TaskStep {
     /// The logos and subtitles that were found and erased.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub erased: Vec<ErasedArea>,
+    /// How much its engines found.
+    #[serde(default, skip_serializing_if = "Findings::is_empty")]
+    pub found: Findings,
     /// When its last attempt began.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Timestamp>,

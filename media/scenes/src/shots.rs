@@ -307,6 +307,7 @@ impl ShotDetector {
             && strength >= DISSOLVE_CHANGE_MIN
             && error < DISSOLVE_ERROR_MAX
             && misfit < DISSOLVE_MISFIT_MAX
+            && !before.differs_by_overlay(after)
             && before.likeness(after) < DISSOLVE_LIKENESS_MAX;
         fits.then_some(Dissolve { boundary: Boundary { time: middle.time, strength }, misfit })
     }

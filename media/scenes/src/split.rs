@@ -46,8 +46,11 @@ pub async fn split(split: &Split, work: SceneWork<'_>) -> Result<MadeScenes, Fau
     let mut made = MadeScenes { report_name: names.document("json")?, ..MadeScenes::default() };
 
     let transcript = transcript(split, work, heard, &mut made.warnings).await?;
-    let by_topics = transcript.as_ref().filter(|_| split.by != Some(SplitBy::Shots));
     let picture = scan::picture(video, heard..seen).await?;
+    let by_topics = transcript.as_ref().filter(|transcript| match split.by {
+        Some(by) => by == SplitBy::Topics,
+        None => picture.is_none() || words::tell_topics(&transcript.cues, end),
+    });
     let needs_pauses = by_topics.is_some() || picture.is_none() || limits.length_ms_max < end;
     let sound = if needs_pauses { scan::sound(video, seen..measured).await? } else { None };
     let landmarks =

@@ -12,6 +12,11 @@ const SHIFT_Y_MAX: usize = 6;
 /// A frame with less brightness and contrast than this is black. Black itself is 16.
 const BLACK_BRIGHTNESS_MAX: f64 = 28.0;
 const BLACK_CONTRAST_MAX: f64 = 2.5;
+/// What is laid over a picture gives it so many times its detail, and leaves this share of its
+/// pixels alone. Those change by less than this share of the root mean square of all changes.
+const OVERLAY_DETAIL_MIN: f64 = 1.4;
+const OVERLAY_UNTOUCHED_MIN: f64 = 0.6;
+const UNTOUCHED_CHANGE_MAX: f64 = 0.5;
 
 /// A frame at a size at which only its composition is left.
 #[derive(Clone, Debug)]
@@ -82,6 +87,20 @@ impl Thumbnail {
             (f64::from(*middle) - f64::from(*before).midpoint(f64::from(*after))).powi(2)
         });
         (mean(errors) / (mean_square(&before.luma, &after.luma) + 1e-6)).sqrt()
+    }
+
+    /// Whether one of two frames is the other with something laid over it, such as a title. Two
+    /// shots differ nearly everywhere, apart from the black bars that both may have.
+    pub(crate) fn differs_by_overlay(&self, other: &Self) -> bool {
+        let pixels = self.luma.iter().zip(&other.luma);
+        let lit = pixels
+            .filter(|(one, other)| f64::from(u8::max(**one, **other)) >= BLACK_BRIGHTNESS_MAX);
+        let changes: Vec<_> = lit.map(|(one, other)| f64::from(one.abs_diff(*other))).collect();
+        let change_max = UNTOUCHED_CHANGE_MAX * mean(changes.iter().map(|it| it * it)).sqrt();
+        let untouched = mean(changes.iter().map(|change| f64::from(*change < change_max)));
+
+        self.detail.max(other.detail) >= OVERLAY_DETAIL_MIN * self.detail.min(other.detail)
+            && untouched >= OVERLAY_UNTOUCHED_MIN
     }
 
     /// Every second line is enough, and halves the cost.

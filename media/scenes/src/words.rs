@@ -3,9 +3,17 @@
 use std::ops::Range;
 
 use media_model::{Fault, FaultKind, passage::Passage};
-use media_speech::{Description, Hints, TextWork, Transcript, Words};
+use media_speech::{Cue, Description, Hints, TextWork, Transcript, Words};
 
-use crate::{MadePassage, SceneWork, number::seconds};
+use crate::{
+    MadePassage, SceneWork,
+    number::{length, seconds},
+};
+
+/// Less text has no topics: about twenty words, in any script.
+const TOPIC_BYTES_MIN: usize = 100;
+/// Nor has a video in which there is speech for a smaller share of the time, in percent.
+const SPOKEN_PERCENT_MIN: u64 = 10;
 
 /// Reads the subtitles or recognises the speech, which takes the progress to `done`.
 ///
@@ -23,7 +31,7 @@ pub(crate) async fn require(
     let text = TextWork { words: work.words, ..TextWork::spoken(work.video) };
 
     let transcript = work.speech.transcript(hints, text, done).await?;
-    if transcript.cues.is_empty() {
+    if transcript.cues.iter().all(Cue::is_remark) {
         return Err(Fault::new(FaultKind::NoAudio, "nothing is said in the input"));
     }
     Ok(transcript)
@@ -47,6 +55,15 @@ pub(crate) async fn find(
     }
 }
 
+/// Whether enough is said in a video of `end` milliseconds to divide it by that.
+pub(crate) fn tell_topics(cues: &[Cue], end: u32) -> bool {
+    let said = || cues.iter().filter(|cue| !cue.is_remark());
+    let bytes: usize = said().map(|cue| cue.text.len()).sum();
+    let spoken_ms: u64 = said().map(|cue| u64::from(length(&cue.time))).sum();
+
+    bytes >= TOPIC_BYTES_MIN && spoken_ms * 100 >= u64::from(end) * SPOKEN_PERCENT_MIN
+}
+
 /// Passages with their descriptions. One in which nothing is said is titled by its number.
 pub(crate) fn passages(
     times: &[Range<u32>],
@@ -67,4 +84,23 @@ pub(crate) fn passages(
         MadePassage { passage, ..MadePassage::default() }
     };
     times.iter().zip(1..).map(passage).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Cue, tell_topics};
+
+    #[test]
+    fn remarks_a_few_words_and_rare_ones_tell_no_topics() {
+        let cues = |text: &str, count: u32| -> Vec<_> {
+            let cue = |at| Cue { time: at * 4_000..(at + 1) * 4_000, text: text.into() };
+            (0..count).map(cue).collect()
+        };
+        let talk = cues("The ferry leaves the harbour at noon.", 5);
+
+        assert!(tell_topics(&talk, 60_000));
+        assert!(!tell_topics(&talk, 600_000));
+        assert!(!tell_topics(&cues("Thank you.", 2), 8_000));
+        assert!(!tell_topics(&cues("[soft piano music]", 15), 60_000));
+    }
 }

@@ -8,16 +8,19 @@ use std::{
 };
 
 use media_model::{Fault, FaultKind};
-use media_sandbox::Program;
+use media_sandbox::{Program, Workspace};
 use media_steps::StepWork;
 use tokio::task::spawn_blocking;
 
-use crate::silence::{self, Batch, FRAME_MS};
+use crate::{
+    silence::{self, Batch, FRAME_MS},
+    voice::{Voice, VoiceMeter},
+};
 
 const NAME: &str = "speech.pcm";
 const SAMPLE_RATE: u32 = 16_000;
 pub(crate) const BYTES_PER_MS: u32 = SAMPLE_RATE * 2 / 1_000;
-/// A day: 2.8 GB on disk, and 9 MB of levels in memory.
+/// A day: 2.8 GB on disk, and 17 MB of measurements in memory.
 const DURATION_S_MAX: u32 = 86_400;
 
 /// The first audio stream of a step's source.
@@ -46,17 +49,23 @@ impl Audio {
         Ok(Self(work.workspace.path(NAME)))
     }
 
-    /// The level of each of its frames.
-    pub(crate) async fn levels(&self) -> io::Result<Vec<u16>> {
+    /// The level and the pitch of each of its frames. A day takes minutes, so this stops early if
+    /// the work is cancelled.
+    pub(crate) async fn measure(&self, workspace: &Workspace) -> io::Result<(Vec<u16>, Voice)> {
         let path = self.0.clone();
+        let cancel = workspace.cancel().clone();
         spawn_blocking(move || {
             let mut file = BufReader::with_capacity(1 << 20, File::open(path)?);
             let (mut frame, mut levels) = ([0; (FRAME_MS * BYTES_PER_MS) as usize], Vec::new());
-            for _ in 0..file.get_ref().metadata()?.len() / frame.len() as u64 {
+            let mut meter = VoiceMeter::new();
+
+            let frames = 0..file.get_ref().metadata()?.len() / frame.len() as u64;
+            for _ in frames.take_while(|_| !cancel.is_cancelled()) {
                 file.read_exact(&mut frame)?;
                 levels.push(silence::level(&frame));
+                meter.push(&frame);
             }
-            Ok(levels)
+            Ok((levels, meter.finish()))
         })
         .await?
     }

@@ -2,7 +2,12 @@
 
 use std::ops::Range;
 
+use media_model::step::GlossaryEntry;
+
 use crate::{
+    chinese::Script,
+    glossary,
+    remarks::is_remark,
     silence::Batch,
     text::{self, Cue, LINE_CHARACTERS_MAX},
 };
@@ -32,8 +37,14 @@ impl Segment {
 pub(crate) struct Cues(Vec<Cue>);
 
 impl Cues {
-    /// Adds what was heard in the next batch.
-    pub(crate) fn add(&mut self, batch: &Batch, segments: &[Segment]) {
+    /// Adds what was heard in the next batch: in a script of Chinese, and as a glossary spells it.
+    pub(crate) fn add(
+        &mut self,
+        batch: &Batch,
+        segments: &[Segment],
+        script: Option<Script>,
+        glossary: &[GlossaryEntry],
+    ) {
         let duration = batch.duration_ms();
         let mut characters_left = duration.div_ceil(1_000) as usize * CHARACTERS_PER_S_MAX;
         for Segment { time, text } in segments {
@@ -41,9 +52,9 @@ impl Cues {
             let words: Vec<_> = text.split(is_blank).filter(|word| !word.is_empty()).collect();
             let text: String = words.join(" ").chars().take(characters_left).collect();
             characters_left -= text::length(&text);
-            // Whisper names what is not speech in brackets, such as `[BLANK_AUDIO]`.
-            let is_remark = text.starts_with('[') && text.ends_with(']');
-            if !text.is_empty() && !is_remark {
+            if !is_remark(&text) {
+                let text = script.map(|script| script.write(&text)).unwrap_or(text);
+                let text = glossary::corrected(glossary, &text);
                 let start = time.start.min(duration.saturating_sub(1));
                 self.spread(text.trim_end(), batch.in_film(&(start..time.end.max(start + 1))));
             }
@@ -128,6 +139,8 @@ mod tests {
         cues.add(
             &Batch(vec![0..5_000, 35_000..65_000]),
             &segments.iter().map(segment).collect::<Vec<_>>(),
+            None,
+            &[],
         );
         cues.0.into_iter().map(|cue| (cue.time.start, cue.time.end, cue.text)).collect()
     }

@@ -2,6 +2,8 @@
 
 use media_model::language::language_tag;
 
+use crate::chinese;
+
 /// The tag of a track whose language is unknown (BCP 47).
 pub(crate) const UNDETERMINED: &str = "und";
 
@@ -30,6 +32,16 @@ pub(crate) fn code(given: &str) -> Option<&'static str> {
 /// The BCP 47 tag for one of Whisper's codes.
 pub(crate) fn tag(code: &str) -> &str {
     if code == "jw" { "jv" } else { code }
+}
+
+/// The tag of what the speech engine writes in one of Whisper's languages. Only Chinese keeps the
+/// script or region that was given, since only there it changes the text.
+pub(crate) fn written_tag(code: Option<&'static str>, given: Option<&str>) -> &'static str {
+    match code {
+        None => UNDETERMINED,
+        Some("zh") => chinese::tag(given.unwrap_or_default()),
+        Some(code) => tag(code),
+    }
 }
 
 /// The BCP 47 tag of any language, from a tag or one of Whisper's English names.

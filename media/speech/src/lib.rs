@@ -1,25 +1,28 @@
 //! Subtitles, translations, summaries and topics of speech.
 //!
-//! `ffmpeg` decodes the audio, silence is left out, and an engine writes down the rest in batches
-//! of a few minutes. The engine is whisper.cpp's program in the sandbox, or an HTTP server. That
-//! transcript, subtitles that exist already, or text in the picture, a language model translates or
-//! summarises: llama.cpp's program in the sandbox, or a server too. No model runs in the node's own
-//! process, and none sees or makes a time.
+//! `ffmpeg` decodes the audio, silence and music are left out, and an engine writes down the rest
+//! in batches of a few minutes. The engine is whisper.cpp's program in the sandbox, or an HTTP
+//! server. That transcript, subtitles that exist already, or text in the picture, a language model
+//! translates or summarises: llama.cpp's program in the sandbox, or a server too. No model runs in
+//! the node's own process, and none sees or makes a time.
 //!
 //! Codemap: [`Speech`] the steps; [`Config`], [`LanguageConfig`]; `parameters` their check and
-//! presets; `language`; `recognition` from audio to cues; `silence` which audio is kept; `audio`
-//! its files; `engine` the two speech engines; `model` Whisper's weights; `cues` from segments to
-//! cues; `transcript` cues from existing subtitles; `picture` cues from the video;
+//! presets; `language`; `chinese` its scripts; `glossary`; `recognition` from audio to cues;
+//! `silence`, `voice` and its `spectrum` which audio is kept; `audio` its files; `engine` the two
+//! speech engines; `model` Whisper's weights; `cues` from segments to cues; `remarks` text that is
+//! no speech; `transcript` cues from existing subtitles; `picture` cues from the video;
 //! `language_engine` chooses between `chat`, a server, and `llama`, the program;
 //! `translation`; `summary`; `passages` topics, descriptions and ratings; `text` lines and formats;
 //! `files` the results; `pieces` cuts live audio, which a `listener` writes down.
 
 mod audio;
 mod chat;
+mod chinese;
 mod config;
 mod cues;
 mod engine;
 mod files;
+mod glossary;
 mod http;
 mod language;
 mod language_engine;
@@ -31,12 +34,15 @@ mod passages;
 mod picture;
 mod pieces;
 mod recognition;
+mod remarks;
 mod silence;
+mod spectrum;
 mod speech;
 mod summary;
 mod text;
 mod transcript;
 mod translation;
+mod voice;
 
 pub use self::{
     config::{Config, LanguageConfig},

@@ -1,12 +1,14 @@
 //! Writes down the pieces of a live stream.
 
-use std::{ops::Range, time::Duration};
+use std::{io, ops::Range, time::Duration};
 
 use media_model::{Fault, FaultKind, step::Transcribe};
 use media_sandbox::Workspace;
+use tokio::task::spawn_blocking;
 
 use crate::{
     audio,
+    chinese::Script,
     cues::Cues,
     engine::Request,
     language, parameters,
@@ -14,6 +16,7 @@ use crate::{
     recognition::{Engine, Recognition},
     silence::Batch,
     text::{self, Cue},
+    voice::Voice,
 };
 
 /// The speech engine, ready for the pieces of one stream.
@@ -21,6 +24,8 @@ pub struct Listener<'a> {
     engine: Engine<'a>,
     /// `None`: it is detected in each piece, since one is too short to decide for all.
     language: Option<&'static str>,
+    /// The language as it was given, which may name a script.
+    given: Option<String>,
     translate: bool,
     prompt: String,
 }
@@ -45,8 +50,14 @@ impl<'a> Listener<'a> {
         let language = parameters::spoken_language(asked.language.as_deref())
             .map_err(|error| Fault::new(FaultKind::InvalidParameter, error))?;
         let (engine, _) = recognition.engine(workspace).await?;
-        let prompt = parameters::prompt(&asked.vocabulary);
-        Ok(Self { engine, language, translate: asked.translate, prompt })
+        let prompt = parameters::prompt(&asked.vocabulary, &[]);
+        Ok(Self {
+            engine,
+            language,
+            given: asked.language.clone(),
+            translate: asked.translate,
+            prompt,
+        })
     }
 
     /// What is said in a piece.
@@ -54,18 +65,29 @@ impl<'a> Listener<'a> {
     /// # Errors
     /// The engine fails.
     pub async fn hear(&self, piece: &Piece) -> Result<Vec<Phrase>, Fault> {
-        let (whole, language, translate) = (0..piece.duration_ms(), self.language, self.translate);
+        let Self { language, translate, ref prompt, .. } = *self;
+        let whole = 0..piece.duration_ms();
         let mut wav = audio::wav_header(whole.end * audio::BYTES_PER_MS);
         wav.extend_from_slice(&piece.samples);
-        let request = Request { wav, language, translate, prompt: &self.prompt, share: 0.0..1.0 };
-        let (heard, mut cues) = (self.engine.transcribe(request).await?, Cues::default());
-        cues.add(&Batch(Vec::from([whole])), &heard.segments);
+
+        let batch = Batch(Vec::from([whole]));
+        let samples = piece.samples.clone();
+        let voice = spawn_blocking(move || Voice::of(&samples)).await.map_err(io::Error::from)?;
+        let is_clear_speech = voice.is_clear_in(&batch);
+        let request =
+            Request { wav, language, translate, prompt, is_clear_speech, share: 0.0..1.0 };
+        let heard = self.engine.transcribe(request).await?;
+
         let written = if translate { Some("en") } else { language.or(heard.language) };
+        let tag = language::written_tag(written, self.given.as_deref());
+        let mut cues = Cues::default();
+        cues.add(&batch, &heard.segments, Script::of(tag), &[]);
+
         let at = |ms: u32| piece.start + Duration::from_millis(ms.into());
         let phrase = |Cue { time, text }| Phrase {
             time: at(time.start)..at(time.end),
             text: text::one_line(&text),
-            language: written.map_or(language::UNDETERMINED, language::tag),
+            language: tag,
         };
         Ok(cues.into_vec().into_iter().map(phrase).collect())
     }

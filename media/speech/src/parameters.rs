@@ -2,13 +2,13 @@
 
 use media_model::{
     FieldError,
-    step::{SubtitleFormat, Summarize, Transcribe, TranscriptSource},
+    step::{GlossaryEntry, SubtitleFormat, Summarize, Transcribe, TranscriptSource},
     task::{Template, TemplateKind},
     unit::Timestamp,
 };
 use serde_json::{Value, json};
 
-use crate::{language, text};
+use crate::{glossary, language, text};
 
 /// All terms together. Whisper reads at most 224 tokens of a prompt.
 const VOCABULARY_CHARACTERS_MAX: usize = 600;
@@ -27,6 +27,11 @@ pub fn check(transcribe: &Transcribe) -> Result<(), FieldError> {
     let Transcribe { source, language, translate, bilingual, vocabulary, .. } = transcribe;
     check_transcript(*source, language.as_deref(), vocabulary)?;
     check_picture(transcribe)?;
+    glossary::check(&transcribe.glossary)?;
+    if transcribe.keep_music && !is_spoken(*source) {
+        return Err(FieldError::new("keepMusic", "it needs the source speech"));
+    }
+
     let is_translated = !targets(transcribe)?.is_empty();
     if *translate && is_translated {
         return Err(FieldError::new("translate", "give either this or translateTo"));
@@ -49,6 +54,8 @@ pub fn check_live(transcribe: &Transcribe) -> Result<(), FieldError> {
         ("translateTo", !translate_to.is_empty(), "are not translated by the language engine"),
         ("bilingual", *bilingual, "have one language"),
         ("format", *format != SubtitleFormat::Vtt, "are WebVTT"),
+        ("glossary", !transcribe.glossary.is_empty(), "take only a vocabulary"),
+        ("keepMusic", transcribe.keep_music, "leave no music out"),
     ];
     match refused.into_iter().find(|(_, is_given, _)| *is_given) {
         Some((field, _, cause)) => {
@@ -61,7 +68,8 @@ pub fn check_live(transcribe: &Transcribe) -> Result<(), FieldError> {
 /// The tag of the language that the speech engine will write; `None`: it is to be detected.
 #[must_use]
 pub fn written_language(transcribe: &Transcribe) -> Option<&'static str> {
-    let spoken = || spoken_language(transcribe.language.as_deref()).ok()?.map(language::tag);
+    let given = transcribe.language.as_deref();
+    let spoken = || Some(language::written_tag(Some(spoken_language(given).ok()??), given));
     if transcribe.translate { Some("en") } else { spoken() }
 }
 
@@ -166,9 +174,18 @@ pub(crate) fn targets(transcribe: &Transcribe) -> Result<Vec<String>, FieldError
     Ok(tags)
 }
 
-/// The text that the engine takes to precede the audio, so that it spells these terms.
-pub(crate) fn prompt(vocabulary: &[String]) -> String {
-    vocabulary.join(", ")
+/// The text that the engine takes to precede the audio, so that it spells these terms. It has as
+/// many of the glossary's first terms as fit.
+pub(crate) fn prompt(vocabulary: &[String], glossary: &[GlossaryEntry]) -> String {
+    let mut prompt = vocabulary.join(", ");
+    for GlossaryEntry { term, .. } in glossary.iter().filter(|it| !vocabulary.contains(&it.term)) {
+        let longer = if prompt.is_empty() { term.clone() } else { format!("{prompt}, {term}") };
+        if text::length(&longer) > VOCABULARY_CHARACTERS_MAX {
+            break;
+        }
+        prompt = longer;
+    }
+    prompt
 }
 
 fn check_instruction(field: &str, instruction: &str) -> Result<(), FieldError> {
@@ -215,7 +232,7 @@ fn check_transcript(
             .map(|given| language::any_tag(given).ok_or_else(|| no_tag("language")))
             .transpose()?;
     }
-    let prompt = prompt(vocabulary);
+    let prompt = prompt(vocabulary, &[]);
     if text::length(&prompt) > VOCABULARY_CHARACTERS_MAX {
         let cause = format!("it has more than {VOCABULARY_CHARACTERS_MAX} characters in all");
         return Err(FieldError::new("vocabulary", cause));
@@ -255,6 +272,14 @@ mod tests {
             (json!({"translateTo": vec!["de"; 17]}), "translateTo"),
             (json!({"translateTo": ["de"], "translate": true}), "translate"),
             (json!({"bilingual": true}), "translateTo"),
+            (json!({"glossary": vec![json!({"term": "a"}); 201]}), "glossary"),
+            (json!({"glossary": [{"term": "a"}, {"heardAs": ["b"]}]}), "glossary[1].term"),
+            (json!({"glossary": [{"term": "a", "heardAs": ["b\n"]}]}), "glossary[0].heardAs"),
+            (
+                json!({"glossary": [{"term": "a", "translations": {"elvish": "b"}}]}),
+                "glossary[0].translations",
+            ),
+            (json!({"source": "picture", "keepMusic": true}), "keepMusic"),
             (json!({"source": "picture", "translate": true}), "translate"),
             (json!({"area": {"y": "70%"}}), "area"),
             (json!({"source": "picture", "area": {"height": "0%"}}), "area.height"),

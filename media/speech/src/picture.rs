@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use media_model::{Fault, FaultKind, step::SearchArea};
-use media_steps::{Decoding, StepWork};
-use media_vision::text::{Area, Found, OUTPUT, Purpose, Search, Slide};
+use media_model::{Fault, FaultKind, findings::Findings, step::SearchArea};
+use media_steps::{Decoding, StepOutcome, StepWork};
+use media_vision::text::{Area, Found, Legibility, OUTPUT, Purpose, Search, Slide, knows_letter};
 
 use crate::{
     language,
@@ -14,6 +14,35 @@ use crate::{
 
 /// A slide stands in a transcript like words that are said in this time after it appears.
 const SLIDE_MS: u32 = 1_000;
+/// With more unread lines than this for each that was read, those are only letters that look Latin.
+const UNREAD_PER_READ_MAX: usize = 2;
+/// Scripts that a model may lack: the subtag, a letter that no text can do without, and the
+/// languages that usually have it. Vietnamese has more letters than other Latin alphabets.
+const SCRIPTS: [(&str, char, &str); 23] = [
+    ("Arab", 'ب', "ar ckb fa ks ps sd ug ur"),
+    ("Armn", 'ա', "hy"),
+    ("Beng", 'ক', "as bn"),
+    ("Cyrl", 'и', "ab ba be bg ce cv kk ky mk mn os ru sr tg tt uk"),
+    ("Deva", 'क', "hi mr ne sa"),
+    ("Ethi", 'ን', "am ti"),
+    ("Geor", 'ა', "ka"),
+    ("Grek", 'ά', "el"),
+    ("Gujr", 'ક', "gu"),
+    ("Guru", 'ਕ', "pa"),
+    ("Hebr", 'ל', "he iw yi"),
+    ("Khmr", 'ក', "km"),
+    ("Knda", 'ಕ', "kn"),
+    ("Kore", '다', "ko"),
+    ("Laoo", 'ກ', "lo"),
+    ("Mlym", 'ക', "ml"),
+    ("Mymr", 'က', "my"),
+    ("Sinh", 'ක', "si"),
+    ("Taml", 'க', "ta"),
+    ("Telu", 'క', "te"),
+    ("Thai", 'ก', "th"),
+    ("Tibt", 'ག', "bo dz"),
+    ("", 'ế', "vi"),
+];
 
 /// The burnt-in subtitles, with the lines that they have in the picture.
 pub(crate) async fn subtitles(
@@ -21,8 +50,28 @@ pub(crate) async fn subtitles(
     area: Option<SearchArea>,
     language: Option<&str>,
     share: Range<f64>,
+    outcome: &mut StepOutcome,
 ) -> Result<Transcript, Fault> {
+    let language = language.and_then(language::any_tag);
+    if let Some(tag) = &language
+        && let Some(letter) = telling_letter(tag)
+        && !knows_letter(work.workspace.sandbox(), letter).await?
+    {
+        let name = language::name(tag);
+        let cause =
+            format!("language: the text engine cannot read {name}; it lacks the letter {letter}");
+        return Err(Fault::new(FaultKind::Unsupported, cause));
+    }
+
     let found = search(work, Purpose::ReadSubtitles, area, share).await?;
+    let legibility = found.legibility();
+    if language.is_none() && legibility.unread > UNREAD_PER_READ_MAX * legibility.read {
+        let advice = "name the language to get what can be read";
+        let cause = format!("{}; {advice}", unread(legibility, "subtitles"));
+        return Err(Fault::new(FaultKind::Unsupported, cause));
+    }
+    note_unread(legibility, "subtitles", outcome);
+
     let cues = found.subtitles().into_iter().map(|seen| {
         let lines = seen.text.lines().map(|line| text::plain(line, CUE_CHARACTERS_MAX));
         let lines: Vec<_> = lines.filter(|line| !line.is_empty()).collect();
@@ -30,7 +79,7 @@ pub(crate) async fn subtitles(
     });
     let cues: Vec<_> = cues.filter(|cue| !cue.text.is_empty()).collect();
 
-    let language = language.and_then(language::any_tag).unwrap_or_else(|| by_script(&cues).into());
+    let language = language.unwrap_or_else(|| by_script(&cues).into());
 
     Ok(Transcript { cues, language, duration: work.source.info.duration })
 }
@@ -40,13 +89,20 @@ pub(crate) async fn add_slides(
     transcript: &mut Transcript,
     work: &StepWork<'_>,
     share: Range<f64>,
+    outcome: &mut StepOutcome,
 ) -> Result<(), Fault> {
     if work.source.video().is_none() {
         return Ok(());
     }
 
-    let slides = search(work, Purpose::ReadSlides, None, share).await?.slides();
-    let seen: Vec<_> = slides.iter().filter_map(slide_cue).collect();
+    let found = search(work, Purpose::ReadSlides, None, share).await?;
+    let seen: Vec<_> = found.slides().iter().filter_map(slide_cue).collect();
+    note_unread(found.legibility(), "slides", outcome);
+    outcome.found.slides = Findings::count(seen.len());
+    if seen.is_empty() {
+        outcome.warnings.push("slides: none was read".into());
+    }
+
     if transcript.language == language::UNDETERMINED && transcript.cues.is_empty() {
         transcript.language = by_script(&seen).into();
     }
@@ -56,6 +112,33 @@ pub(crate) async fn add_slides(
     transcript.cues.sort_by_key(|cue| cue.time.start);
 
     Ok(())
+}
+
+/// A letter that a model must have to read a language. `None`: every model has its script.
+fn telling_letter(tag: &str) -> Option<char> {
+    let named = tag.split('-').find(|subtag| subtag.len() == 4);
+    let primary = language::primary(tag);
+    let is_meant = |(script, _, languages): &(&str, char, &str)| match named {
+        Some(named) if !script.is_empty() => named == *script,
+        _ => languages.split(' ').any(|language| language == primary),
+    };
+    SCRIPTS.into_iter().find(is_meant).map(|(_, letter, _)| letter)
+}
+
+fn unread(Legibility { read, unread }: Legibility, of: &str) -> String {
+    format!(
+        "{unread} of {} lines of {of} could not be read; the text engine may lack their script, as \
+         it lacks Cyrillic and Korean",
+        read + unread
+    )
+}
+
+fn note_unread(legibility: Legibility, of: &str, outcome: &mut StepOutcome) {
+    let known = outcome.found.unread_lines.unwrap_or(0) as usize;
+    outcome.found.unread_lines = Findings::count(known + legibility.unread);
+    if legibility.unread > 0 {
+        outcome.warnings.push(unread(legibility, of));
+    }
 }
 
 async fn search(
@@ -123,7 +206,7 @@ mod tests {
     use media_model::json;
     use serde_json::json;
 
-    use super::{Area, Cue, Slide, by_script, pixels, slide_cue};
+    use super::{Area, Cue, Slide, by_script, pixels, slide_cue, telling_letter};
 
     #[test]
     fn an_area_reaches_to_the_edges_and_must_touch_the_frame() {
@@ -141,6 +224,13 @@ mod tests {
 
         let expected = Cue { time: 4_000..5_000, text: "Slide: Tides; The moon.".into() };
         assert_eq!([cue("Tides\n\nThe moon"), cue(" \n")], [Some(expected), None]);
+    }
+
+    #[test]
+    fn a_language_needs_the_letters_of_its_usual_script_unless_its_tag_names_another() {
+        let needed = ["ko", "ru-RU", "uz-Cyrl", "vi-Latn"].map(telling_letter);
+        assert_eq!(needed, ['다', 'и', 'и', 'ế'].map(Some));
+        assert_eq!(["en", "sr-Latn", "zh-Hant"].map(telling_letter), [None; 3]);
     }
 
     #[test]

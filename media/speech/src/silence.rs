@@ -1,5 +1,5 @@
 //! Which audio an engine gets. Whisper invents text where it hears nothing, so silence is left
-//! out. Pure.
+//! out, and music counts as a pause too. Pure.
 
 use std::ops::Range;
 
@@ -35,6 +35,12 @@ impl Batch {
         self.0.iter().map(|span| span.end - span.start).sum()
     }
 
+    /// The same audio in pieces of `ms`, of which the last may be shorter.
+    pub(crate) fn windows(&self, ms: u32) -> impl Iterator<Item = Self> {
+        let starts = (0..self.duration_ms()).step_by(ms as usize);
+        starts.map(move |start| Self(self.in_film(&(start..start + ms))))
+    }
+
     /// The parts of the film that a time range of the batch covers.
     pub(crate) fn in_film(&self, heard: &Range<u32>) -> Vec<Range<u32>> {
         let mut offset = 0;
@@ -56,10 +62,11 @@ pub(crate) fn level(frame: &[u8]) -> u16 {
     u16::try_from(mean.isqrt()).unwrap_or(u16::MAX)
 }
 
-/// Everything but the silence of a film whose frames have these levels.
-pub(crate) fn batches(levels: &[u16]) -> Vec<Batch> {
+/// Everything but the silence and the music, which is in order, of a film whose frames have these
+/// levels.
+pub(crate) fn batches(levels: &[u16], music: &[Range<u32>]) -> Vec<Batch> {
     let mut batches: Vec<Batch> = Vec::new();
-    for mut span in sounds(levels) {
+    for mut span in sounds(levels, music) {
         while !span.is_empty() {
             let part = span.start..first_cut(&span, levels, BATCH_MS_MAX, CUT_WITHIN_MS);
             span.start = part.end;
@@ -92,10 +99,14 @@ fn timed(levels: &[u16]) -> impl Iterator<Item = (u32, u16)> {
     (0..).step_by(FRAME_MS as usize).zip(levels.iter().copied())
 }
 
-fn sounds(levels: &[u16]) -> Vec<Range<u32>> {
+fn sounds(levels: &[u16], music: &[Range<u32>]) -> Vec<Range<u32>> {
     let threshold = threshold(levels);
+    let is_music = |at: u32| {
+        music.get(music.partition_point(|it| it.end <= at)).is_some_and(|it| it.start <= at)
+    };
+
     let mut sounds: Vec<Range<u32>> = Vec::new();
-    for (at, _) in timed(levels).filter(|(_, level)| *level >= threshold) {
+    for (at, _) in timed(levels).filter(|(at, level)| *level >= threshold && !is_music(*at)) {
         match sounds.last_mut() {
             Some(last) if at - last.end < PAUSE_MS_MIN => last.end = at + FRAME_MS,
             _ => sounds.push(at..at + FRAME_MS),
@@ -136,7 +147,11 @@ fn first_cut(span: &Range<u32>, levels: &[u16], ms_max: u32, within_ms: u32) -> 
 
 #[cfg(test)]
 mod tests {
-    use super::{Batch, FRAME_MS, batches, level, phrases};
+    use super::{Batch, FRAME_MS, level, phrases};
+
+    fn batches(levels: &[u16]) -> Vec<Batch> {
+        super::batches(levels, &[])
+    }
 
     fn levels(runs: &[(u32, u16)]) -> Vec<u16> {
         runs.iter().flat_map(|(ms, level)| vec![*level; (ms / FRAME_MS) as usize]).collect()
@@ -151,6 +166,15 @@ mod tests {
         assert_eq!(found[0].in_film(&(4_000..5_000)), [4_000..4_240, 33_760..34_520]);
         assert_eq!(batches(&levels(&[(30_000, 0)])), []);
         assert_eq!(batches(&[]), []);
+    }
+
+    #[test]
+    fn music_is_left_out_like_a_pause() {
+        let found = super::batches(&levels(&[(30_000, 3_000)]), &[0..12_000, 15_000..25_000]);
+        assert_eq!(found, [Batch(vec![11_760..15_240, 24_760..30_000])]);
+
+        let windows: Vec<_> = found[0].windows(4_000).map(|it| it.duration_ms()).collect();
+        assert_eq!(windows, [4_000, 4_000, 720]);
     }
 
     #[test]

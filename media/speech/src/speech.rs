@@ -4,12 +4,13 @@ use std::{ops::Range, path::Path, sync::Arc};
 
 use media_model::{
     Fault, FaultKind,
+    findings::Findings,
     step::{Summarize, Transcribe, TranscriptSource},
     summary::Summary,
     unit::Seconds,
 };
 use media_sandbox::{Sandbox, Workspace};
-use media_steps::{ExportNames, MadeFile, StepWork};
+use media_steps::{ExportNames, StepOutcome, StepWork};
 
 use crate::{
     Config, LanguageConfig,
@@ -123,46 +124,58 @@ impl Speech {
         &self,
         transcribe: &Transcribe,
         work: TextWork<'_>,
-    ) -> Result<Vec<MadeFile>, Fault> {
-        let Transcribe { language, vocabulary, translate, format, bilingual, .. } = transcribe;
+    ) -> Result<StepOutcome, Fault> {
+        let Transcribe { vocabulary, glossary, format, bilingual, .. } = transcribe;
         let mut targets = parameters::targets(transcribe)
             .map_err(|error| Fault::new(FaultKind::InvalidParameter, error))?;
         let engine =
             (!targets.is_empty()).then(|| LanguageEngine::new(&self.language, work.workspace));
         let engine = engine.transpose()?;
 
-        let hints = Hints { language: language.as_deref(), vocabulary, translate: *translate };
+        let hints = Hints {
+            language: transcribe.language.as_deref(),
+            vocabulary,
+            translate: transcribe.translate,
+            glossary,
+            keep_music: transcribe.keep_music,
+        };
+        let mut outcome = StepOutcome::default();
         let recognised = if engine.is_some() { RECOGNISED } else { 1.0 };
         let transcript = match work.words {
             Words::Spoken(film) if transcribe.finds_text() => {
-                picture::subtitles(film, transcribe.area, hints.language, 0.0..recognised).await?
+                let share = 0.0..recognised;
+                picture::subtitles(film, transcribe.area, hints.language, share, &mut outcome)
+                    .await?
             }
             Words::Spoken(_) | Words::Written { .. } => {
-                self.transcript(hints, work, recognised).await?
+                self.words(hints, work, recognised, &mut outcome.found).await?
             }
         };
+        outcome.found.cues = Findings::count(transcript.cues.len());
+        if transcript.cues.is_empty() {
+            outcome.warnings.push(format!("{}, so there are no cues", why_empty(outcome.found)));
+        }
 
         let asked = targets.len();
         targets.retain(|target| *target != transcript.language);
         let is_wanted = work.export.is_some() && targets.len() < asked;
-        let mut made = Vec::new();
         if matches!(work.words, Words::Spoken(_)) || is_wanted {
-            made.push(files::original(work, &transcript, *format).await?);
+            outcome.files.push(files::original(work, &transcript, *format).await?);
         }
 
-        let Some(engine) = &engine else { return Ok(made) };
+        let Some(engine) = &engine else { return Ok(outcome) };
         let begun = work.progress_after(recognised);
         let share = (1.0 - begun) / targets.len() as f64;
         for (target, index) in targets.iter().zip(0_u32..) {
             let start = begun + share * f64::from(index);
             let report = reporter(work.workspace, start..start + share);
             let text_bytes = engine.text_bytes(&self.language);
-            let translator = Translator { model: engine, text_bytes, target, vocabulary };
+            let translator = Translator { model: engine, text_bytes, target, vocabulary, glossary };
             let translating = translator.translate(&transcript, *bilingual, report);
             let translated = unless_cancelled(work.workspace, translating).await?;
-            made.push(files::translation(work, &translated, *format).await?);
+            outcome.files.push(files::translation(work, &translated, *format).await?);
         }
-        Ok(made)
+        Ok(outcome)
     }
 
     /// Makes a summary, and as its files a report and the chapters.
@@ -173,7 +186,7 @@ impl Speech {
         &self,
         summarize: &Summarize,
         work: TextWork<'_>,
-    ) -> Result<(Summary, Vec<MadeFile>), Fault> {
+    ) -> Result<(Summary, StepOutcome), Fault> {
         let film = match work.words {
             Words::Spoken(film) => Some(film),
             Words::Written { .. } => None,
@@ -191,7 +204,7 @@ impl Speech {
         summarize: &Summarize,
         work: TextWork<'_>,
         film: &StepWork<'_>,
-    ) -> Result<(Summary, Vec<MadeFile>), Fault> {
+    ) -> Result<(Summary, StepOutcome), Fault> {
         self.summarize(summarize, work, Some(film)).await
     }
 
@@ -273,10 +286,21 @@ impl Speech {
         work: TextWork<'_>,
         done: f64,
     ) -> Result<Transcript, Fault> {
+        self.words(hints, work, done, &mut Findings::default()).await
+    }
+
+    async fn words(
+        &self,
+        hints: Hints<'_>,
+        work: TextWork<'_>,
+        done: f64,
+        found: &mut Findings,
+    ) -> Result<Transcript, Fault> {
         match work.words {
             Words::Spoken(source) => {
                 self.require_engine(work.workspace.sandbox())?;
-                unless_cancelled(work.workspace, self.recognition.listen(hints, source, done)).await
+                let listening = self.recognition.listen(hints, source, done, found);
+                unless_cancelled(work.workspace, listening).await
             }
             Words::Written { webvtt, language: own, duration } => {
                 let tag = language::any_tag(own).or_else(|| language::any_tag(hints.language?));
@@ -291,7 +315,7 @@ impl Speech {
         summarize: &Summarize,
         work: TextWork<'_>,
         film: Option<&StepWork<'_>>,
-    ) -> Result<(Summary, Vec<MadeFile>), Fault> {
+    ) -> Result<(Summary, StepOutcome), Fault> {
         let engine = LanguageEngine::new(&self.language, work.workspace)?;
         let slides = film.filter(|_| summarize.slides);
         if slides.is_some() {
@@ -299,10 +323,13 @@ impl Speech {
         }
 
         let done = if slides.is_some() { RECOGNISED / 2.0 } else { RECOGNISED };
-        let mut transcript = self.summarized_words(summarize, work, done).await?;
+        let mut outcome = StepOutcome::default();
+        let mut transcript = self.summarized_words(summarize, work, done, &mut outcome).await?;
+        outcome.found.cues = Findings::count(transcript.cues.len());
+
         let mut begun = work.progress_after(done);
         if let Some(film) = slides {
-            picture::add_slides(&mut transcript, film, begun..RECOGNISED).await?;
+            picture::add_slides(&mut transcript, film, begun..RECOGNISED, &mut outcome).await?;
             begun = RECOGNISED;
         }
 
@@ -320,9 +347,9 @@ impl Speech {
             }
         };
         let summary = unless_cancelled(work.workspace, writing).await?;
-        let made = files::summary(work, &summary).await?;
+        outcome.files = files::summary(work, &summary).await?;
 
-        Ok((summary, made))
+        Ok((summary, outcome))
     }
 
     async fn summarized_words(
@@ -330,15 +357,16 @@ impl Speech {
         summarize: &Summarize,
         work: TextWork<'_>,
         done: f64,
+        outcome: &mut StepOutcome,
     ) -> Result<Transcript, Fault> {
         let language = summarize.language.as_deref();
-        let hints = Hints { language, vocabulary: &summarize.vocabulary, translate: false };
+        let hints = Hints { language, vocabulary: &summarize.vocabulary, ..Hints::default() };
         let Words::Spoken(film) = work.words else {
             return self.transcript(hints, work, done).await;
         };
 
         if summarize.source == Some(TranscriptSource::Picture) {
-            return picture::subtitles(film, None, language, 0.0..done).await;
+            return picture::subtitles(film, None, language, 0.0..done, outcome).await;
         }
         if summarize.slides && film.source.info.audio.is_empty() {
             let silence =
@@ -346,7 +374,7 @@ impl Speech {
             return self.transcript(hints, TextWork { words: silence, ..work }, done).await;
         }
 
-        self.transcript(hints, work, done).await
+        self.words(hints, work, done, &mut outcome.found).await
     }
 
     fn language_engine_if_any<'a>(
@@ -367,6 +395,18 @@ impl Speech {
         let model = engine.map(|engine| (engine, engine.text_bytes(&self.language)));
 
         Reader::new(model, wishes, transcript)
+    }
+}
+
+/// Why a step that found this much has no cues.
+fn why_empty(found: Findings) -> &'static str {
+    let is_some = |time: Option<Seconds>| time.is_some_and(|time| time.0 > 0.0);
+    match found {
+        Findings { unread_lines: Some(_), .. } => "no subtitles were read in the picture",
+        Findings { speech: None, .. } => "the subtitles are empty",
+        Findings { speech, .. } if is_some(speech) => "the speech engine heard no words",
+        Findings { music, .. } if is_some(music) => "the audio has music and no voice",
+        Findings { .. } => "the audio is silent",
     }
 }
 

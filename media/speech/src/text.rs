@@ -21,6 +21,14 @@ pub struct Cue {
     pub text: String,
 }
 
+impl Cue {
+    /// Whether it only names a sound, as `[Music]` does.
+    #[must_use]
+    pub fn is_remark(&self) -> bool {
+        crate::remarks::is_remark(&self.text)
+    }
+}
+
 pub(crate) fn length(text: &str) -> usize {
     text.chars().count()
 }

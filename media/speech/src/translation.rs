@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
-use media_model::Fault;
+use media_model::{Fault, step::GlossaryEntry};
 use serde_json::{Map, Value, json};
 
 use crate::{
     chat::{self, LanguageModel, Question},
-    language,
+    chinese::Script,
+    glossary, language,
     text::{self, Cue},
     transcript::Transcript,
 };
@@ -34,6 +35,7 @@ pub(crate) struct Translator<'a, M> {
     /// A BCP 47 tag.
     pub(crate) target: &'a str,
     pub(crate) vocabulary: &'a [String],
+    pub(crate) glossary: &'a [GlossaryEntry],
 }
 
 impl<M: LanguageModel> Translator<'_, M> {
@@ -67,6 +69,10 @@ impl<M: LanguageModel> Translator<'_, M> {
                 "translation into {target}, but the original"
             )));
         }
+        if let Some(script) = Script::of(target) {
+            translated.iter_mut().for_each(|text| *text = script.write(text));
+        }
+
         let cue = |((cue, source), target): ((&Cue, &String), String)| Cue {
             time: cue.time.clone(),
             text: if is_bilingual { format!("{source}\n{target}") } else { text::lines(&target) },
@@ -105,10 +111,14 @@ impl<M: LanguageModel> Translator<'_, M> {
             language::UNDETERMINED => String::new(),
             tag => format!(" from {}", language::name(tag)),
         };
-        let terms = match self.vocabulary {
+        let mut terms = match self.vocabulary {
             [] => String::new(),
             terms => format!(" These names and terms occur: {}.", terms.join(", ")),
         };
+        for (term, into) in glossary::translations(self.glossary, part(batch.clone()), self.target)
+        {
+            terms += &format!(" Translate {} as {}.", json!(term), json!(into));
+        }
         let instruction = format!(
             "You translate subtitles{from} into {target}. The user sends JSON. \"cues\" has the \
              numbered subtitles to translate; \"before\" and \"after\" are their neighbours, for \
@@ -188,7 +198,8 @@ mod tests {
         let cue = |at: u32| Cue { time: at * 1_000..at * 1_000 + 900, text: format!("cue\n{at}") };
         let cues = (0..70).map(cue).collect();
         let original = Transcript { cues, language: "en-GB".into(), duration: Seconds(70.0) };
-        let translator = Translator { model, text_bytes: 12_000, target: "de", vocabulary: &[] };
+        let translator =
+            Translator { model, text_bytes: 12_000, target: "de", vocabulary: &[], glossary: &[] };
         translator.translate(&original, both, |_| {}).await
     }
 

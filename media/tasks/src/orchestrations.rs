@@ -164,6 +164,7 @@ impl Tasks {
         let new = new.clone();
         let spec = self.with_catalog(scope, |catalog| trial(catalog, new)).await??;
         self.require_level_4(spec.level_4_field())?;
+        self.require_level_5(spec.level_5_field())?;
         self.check_outputs(scope, &spec).await
     }
 

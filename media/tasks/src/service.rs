@@ -89,6 +89,12 @@ impl Tasks {
         field.map_or(Ok(()), |field| self.require_level(Level::STORE, &format!("this {field} ")))
     }
 
+    /// The same for the fields that came with level 5.
+    pub(crate) fn require_level_5(&self, field: Option<&str>) -> Result<(), NodeError> {
+        let Some(field) = field else { return Ok(()) };
+        self.require_level(Level::RELEASE_0_4, &format!("this {field} "))
+    }
+
     fn require_level(&self, needed: Level, subject: &str) -> Result<(), NodeError> {
         let log = &self.context.log;
         let level = log.level();

@@ -107,6 +107,7 @@ impl Tasks {
         bytes_max: usize,
     ) -> Result<rows::NewTask, NodeError> {
         self.require_level_4(spec.level_4_field())?;
+        self.require_level_5(spec.level_5_field())?;
         let document = self.seal(spec, bytes_max)?;
         let task = Stored {
             id: id.to_owned(),

@@ -25,12 +25,13 @@ async function filmOf(name, seconds, backdrop, ...places) {
 }
 
 let exported = 0;
-async function made(input, kind, parameters, node = shared.node) {
+async function stepOn(input, kind, parameters, node = shared.node) {
   const output = { export: { location: "films", path: `/out${(exported += 1)}/` } };
   const { steps: [step] } = await new LibraryClient(node).task({ input: { object: { location: "films", path: basename(input) } }, steps: [{ kind, parameters, output }] });
   assert.equal(step.state, "done", JSON.stringify(step.fault));
-  return join(scratch, step.files[0].object.path);
+  return { ...step, path: join(scratch, step.files[0].object.path) };
 }
+const made = async (...step) => (await stepOn(...step)).path;
 
 /** The frames that filters make of a film, each of so many grey pixels. */
 async function frames(path, filters, pixels) {
@@ -86,6 +87,21 @@ scenario("a face that is found loses its detail in every frame, and the rest kee
   assert.ok((await detail(walking, "70:90:'65+80*t':120")).every((edges) => edges > 40));
   assert.deepEqual(await detail(path, face), Array(50).fill(0));
   for (const spared of ["70:90:525:120", "640:60:0:300"]) assert.ok((await detail(path, spared)).every((edges) => edges > 40), spared);
+});
+
+scenario("a step counts its faces and warns of none, and a large grey face stays grey", shared, async () => {
+  const close = join(scratch, "close.mp4");
+  const grey = "[1]scale=540:648[face];[0][face]overlay=370:36:enable='lt(t,0.3)',hue=s=0";
+  await ffmpeg("-f", "lavfi", "-i", "color=navy:s=1280x720:r=10:d=0.5", "-i", FACE, "-filter_complex", grey, "-preset", "ultrafast", "-pix_fmt", "yuv420p", close);
+  const erase = (more) => stepOn(close, "transcode", { video: FAST, picture: { erase: [{ faces: true, faceSizeMin: "40%", ...more }] } });
+
+  const { path, found } = await erase();
+  const [chroma] = await frames(path, "extractplanes=u,scale=16:9:flags=neighbor", 16 * 9);
+  assert.ok(Math.max(...chroma) - Math.min(...chroma) < 2, `${chroma}`);
+  assert.deepEqual(found, { faces: 1 });
+
+  const none = await erase({ width: "10%", height: "100%" });
+  assert.deepEqual([none.found, none.warnings], [{ faces: 0 }, ["picture.erase[0]: no face was found, so nothing was erased"]]);
 });
 
 extended("renditions follow and erase at once, with the workers below calls", {}, async ({ later }) => {

@@ -23,6 +23,7 @@ const server = createServer(async (request, response) => {
   if (request.method !== "POST") return void response.end("{}");
   const form = await new Response(await buffer(request), { headers: request.headers }).formData();
   asked.push({ path: request.url, key: request.headers.authorization, ...Object.fromEntries(form) });
+  if (form.get("language") === "zh") return void response.end(JSON.stringify({ segments: [{ start: 0, end: 3, text: "歡迎来到 Store A 碼頭" }] }));
   response.end(JSON.stringify({ language: "german", segments: [{ start: 0, end: 10.2, text: FIRST }, { start: 10.3, end: 13.4, text: LAST }] }));
 });
 await once(server.listen(0, "127.0.0.1"), "listening");
@@ -44,6 +45,7 @@ scenario("half a minute of silence reaches no engine and stays empty, and hls.js
   const task = await subtitles(api, { asset: asset.id }, { template: 200 });
   assert.equal(task.state, "done", JSON.stringify(task.steps));
   const { file, ...fields } = asked.at(-1);
+  assert.ok(Math.abs(task.steps[0].found.speech - 13.5) < 0.3 && task.steps[0].found.cues > 1, JSON.stringify(task.steps[0].found));
   assert.deepEqual(fields, { path: "/v1/audio/transcriptions", key: "Bearer ada", model: "whisper-1", response_format: "verbose_json" });
   writeFileSync(join(scratch, "heard.wav"), Buffer.from(await file.arrayBuffer()));
   assert.ok(Math.abs((await ffprobe(join(scratch, "heard.wav"))).duration - 13.5) < 0.3);
@@ -64,6 +66,16 @@ scenario("an export is SRT on request, and a translation is English", shared, as
   assert.match(readFileSync(join(folder, "talk.srt"), "utf8"), /\n00:00:39,\d+ --> 00:00:4\d,\d+\nThat is all\.\n\n$/);
 });
 
+scenario("Chinese comes in the script that is asked for, and a glossary corrects it", shared, async () => {
+  const glossary = [{ term: "Stoa", heardAs: ["store a"] }];
+  for (const [language, text] of [["zh-CN", "欢迎来到 Stoa 码头"], ["zh-TW", "歡迎來到 Stoa 碼頭"]]) {
+    const step = { parameters: { language, glossary }, names: { main: `${language}.{format}` } };
+    const [{ files }] = (await subtitles(new LibraryClient(shared.node), inFolder("talk.mp4"), step)).steps;
+    const [cue] = readCues(readFileSync(join(folder, `${language}.vtt`), "utf8"));
+    assert.deepEqual([files[0].language, cue.text, asked.at(-1).language, asked.at(-1).prompt], [language, text, "zh", "Stoa"]);
+  }
+});
+
 scenario("an unknown language and a film without audio are refused with the reason", shared, async () => {
   const api = new LibraryClient(shared.node);
   const refused = await api.send("POST", "/v1/tasks", { input: inFolder("talk.mp4"), steps: [{ kind: "subtitles", parameters: { language: "elvish" } }] });
@@ -77,7 +89,11 @@ scenario("a source with other files than the makers' leaves no model, and the fa
   mkdirSync(models);
   const node = await StoaNode.start({ env: EAGER, config: `[media.speech]\nprogram = "false"\nsource = "${origin}"\nfolder = "${models}"\n${folders}` });
   later({ close: () => node.stop() });
-  const { fault } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"))).steps[0];
+  // A tone is music without a voice, for which no model is needed.
+  const { found, warnings } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"))).steps[0];
+  assert.deepEqual([found.speech, found.cues, Math.round(found.music / 10), warnings], [0, 0, 1, ["the audio has music and no voice, so there are no cues"]]);
+
+  const { fault } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"), { parameters: { keepMusic: true } })).steps[0];
   assert.equal(fault.kind, "NotInstalled");
   assert.match(fault.message, new RegExp(`wrong SHA-256.* ggml-base\\.bin into the folder ${models}$`));
   assert.deepEqual(readdirSync(models), []);

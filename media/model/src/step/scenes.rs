@@ -9,7 +9,7 @@ use crate::{passage::HighlightSignal, unit::Seconds};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Split {
-    /// Absent: by topics if there are words to be had, else by shots.
+    /// Absent: by topics if enough is said, else by shots.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<SplitBy>,
     /// Shorter parts join a neighbour; absent: 1 s for shots.

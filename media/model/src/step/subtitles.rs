@@ -1,5 +1,7 @@
 //! Parameters of the steps on what is said: subtitles and summaries.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +25,12 @@ pub struct Transcribe {
     pub bilingual: bool,
     /// Names and terms that occur.
     pub vocabulary: Vec<String>,
+    /// Up to 200 terms, with what to correct to them and how to translate them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub glossary: Vec<GlossaryEntry>,
+    /// The speech engine also gets what sounds like music without a voice.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keep_music: bool,
     /// Of an export; the library keeps WebVTT.
     pub format: SubtitleFormat,
     /// With the source `picture`: where the subtitles are; absent: found out.
@@ -36,6 +44,19 @@ impl Transcribe {
     pub const fn finds_text(&self) -> bool {
         matches!(self.source, Some(TranscriptSource::Picture))
     }
+}
+
+/// A name or term of a glossary. Each of its texts has at most 60 characters.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct GlossaryEntry {
+    /// As it is to be written.
+    pub term: String,
+    /// Up to 8 words or phrases that the speech engine writes for it. They are replaced by the
+    /// term, whatever their letter case.
+    pub heard_as: Vec<String>,
+    /// What the language engine is told to write for it, by language tag.
+    pub translations: BTreeMap<String, String>,
 }
 
 /// A box in the upright frame.

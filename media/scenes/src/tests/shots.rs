@@ -24,12 +24,15 @@ fn blend(old: &[f64], new: &[f64], share: f64) -> Vec<f64> {
     old.iter().zip(new).map(|(old, new)| old + (new - old) * share.clamp(0.0, 1.0)).collect()
 }
 
+fn bytes(luma: &[f64]) -> Vec<u8> {
+    luma.iter().map(|it| u8::try_from(whole(*it)).unwrap_or(255)).collect()
+}
+
 fn measure(frames: impl Iterator<Item = (u32, Vec<f64>)>, end: u32) -> Picture {
     let grey = [128; FRAME_WIDTH * FRAME_HEIGHT / 4];
     let mut meter = PictureMeter::default();
     for (time, luma) in frames {
-        let luma: Vec<_> = luma.iter().map(|it| u8::try_from(whole(*it)).unwrap_or(255)).collect();
-        meter.push(time, Thumbnail::new(&luma, &grey, &grey));
+        meter.push(time, Thumbnail::new(&bytes(&luma), &grey, &grey));
     }
     meter.finish(end).unwrap()
 }
@@ -73,6 +76,26 @@ fn a_dissolve_and_a_fade_through_black_each_give_one_boundary_near_their_middle(
     for found in [boundaries(&dissolve), boundaries(&fade)] {
         assert!(matches!(found[..], [time] if time.abs_diff(2_000) <= 80), "{found:?}");
     }
+}
+
+#[test]
+fn a_title_that_fades_in_and_out_divides_nothing_and_a_new_shot_between_bars_is_no_title() {
+    let is_middle = |at: usize| (40..88).contains(&(at % FRAME_WIDTH));
+    let where_it = |shows: &dyn Fn(usize) -> bool, top: Vec<f64>, ground: &[f64]| -> Vec<f64> {
+        (0..top.len()).map(|at| if shows(at) { top[at] } else { ground[at] }).collect()
+    };
+    let calm = blend(&plain(80.0), &scene(0, 0), 0.2);
+
+    let is_stroke = |at: usize| is_middle(at) && at % 8 < 4;
+    let titled = where_it(&is_stroke, plain(235.0), &calm);
+    let opacity = |index: u32| (f64::from(index.min(99 - index)) - 15.0) / 20.0;
+    assert_eq!(boundaries(&video(|index| blend(&calm, &titled, opacity(index)))), [0; 0]);
+
+    let grey = [128; FRAME_WIDTH * FRAME_HEIGHT / 4];
+    let thumbnail = |luma: &[f64]| Thumbnail::new(&bytes(luma), &grey, &grey);
+    let upright = |luma| thumbnail(&where_it(&is_middle, luma, &plain(16.0)));
+    assert!(thumbnail(&calm).differs_by_overlay(&thumbnail(&titled)));
+    assert!(!upright(plain(30.0)).differs_by_overlay(&upright(scene(1, 0))));
 }
 
 #[test]

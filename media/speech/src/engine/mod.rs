@@ -20,6 +20,8 @@ pub(crate) struct Request<'a> {
     /// Whether the text is to be English, whatever is spoken.
     pub(crate) translate: bool,
     pub(crate) prompt: &'a str,
+    /// Whether it is speech beyond doubt, and not perhaps music.
+    pub(crate) is_clear_speech: bool,
     /// The part of the step's progress that it covers.
     pub(crate) share: Range<f64>,
 }

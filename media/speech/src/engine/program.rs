@@ -89,14 +89,23 @@ impl<'a> Whisper<'a> {
         let language = request.language.unwrap_or("auto");
         let mut line = format!(
             "--model {MODEL} --file {INPUT} --language {language} --beam-size 1 --best-of 2 \
-             --suppress-nst --no-gpu --no-prints --print-progress --output-json"
+             --no-gpu --no-prints --print-progress --output-json"
         );
+        // Where it may, Whisper writes `[Music]` for speech over music. Where it may not, it
+        // invents words for music.
+        if request.is_clear_speech {
+            line += " --suppress-nst";
+        }
         if request.translate {
             line += " --translate";
         }
         // With the installed build, flash attention takes twice the time.
         if self.is_installed {
             line += " --no-flash-attn";
+        }
+        // Otherwise the text of the first minutes pushes the prompt out. Older builds lack this.
+        if self.is_installed && !request.prompt.is_empty() {
+            line += " --carry-initial-prompt";
         }
         if self.config.threads > 0 {
             line += &format!(" --threads {}", self.config.threads);

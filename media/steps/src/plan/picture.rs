@@ -18,6 +18,10 @@ use super::{
 };
 use crate::{input::Source, number::whole};
 
+/// The flags of `scale` that reduce frames to a few patches. Without exact rounding, the errors of
+/// hundreds of rows add up, and tint the patches green.
+pub(crate) const AVERAGING: &str = "area+accurate_rnd";
+
 /// Something that is drawn on the frames, from a file of the workspace.
 #[derive(Debug)]
 pub(crate) enum Layer<'a> {
@@ -32,6 +36,10 @@ pub(crate) enum Layer<'a> {
 pub(crate) struct Faces {
     pub(crate) masks: Vec<Mask>,
     pub(crate) pan: Option<Pan>,
+    /// How often a face appeared. `None`: there was no search.
+    pub(crate) count: Option<usize>,
+    /// Of searches that found nothing, or hide much.
+    pub(crate) warnings: Vec<String>,
 }
 
 impl Faces {
@@ -187,7 +195,7 @@ fn erase(command: &mut Command, video: Chain, erased: &ErasedBox, frame: Size) -
         EraseMethod::Blur => format!("gblur={cell}:steps=2"),
         EraseMethod::Mosaic => {
             let squares = Size((width / cell).max(1), (height / cell).max(1));
-            format!("scale={squares}:flags=area,scale={width}:{height}:flags=neighbor")
+            format!("scale={squares}:flags={AVERAGING},scale={width}:{height}:flags=neighbor")
         }
     };
     let (all, cut) = command.fork(video);

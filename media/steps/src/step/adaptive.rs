@@ -47,7 +47,7 @@ pub(super) async fn run(adaptive: &Adaptive, work: &StepWork<'_>) -> Result<Step
     if ladder.audio.is_some() {
         ladder.further_audio = audio_tracks::further(work).await?;
     }
-    let mut warnings = correct_audio(adaptive, &mut ladder, work).await?;
+    let warnings = correct_audio(adaptive, &mut ladder, work).await?;
 
     let all = Part::whole(work.source);
     let picture = match ladder.renditions.first() {
@@ -58,8 +58,7 @@ pub(super) async fn run(adaptive: &Adaptive, work: &StepWork<'_>) -> Result<Step
     };
     let files = encode(adaptive, &ladder, &picture, work).await?;
 
-    warnings.extend(picture.erasure.warnings);
-    Ok(StepOutcome { files, warnings, erased: picture.erasure.areas, ..StepOutcome::default() })
+    Ok(layers::outcome(picture, files, warnings))
 }
 
 /// Measures each audio track by itself, and returns the warnings.

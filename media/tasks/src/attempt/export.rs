@@ -48,8 +48,8 @@ pub(super) async fn write(
         let written: Vec<_> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
         files.extend(written.into_iter().flatten());
     }
-    let StepOutcome { report, warnings, erased, .. } = outcome;
-    Ok(Made { files, report, warnings, erased, ..Made::default() })
+    let StepOutcome { report, warnings, erased, found, .. } = outcome;
+    Ok(Made { files, report, warnings, erased, found, ..Made::default() })
 }
 
 /// Media, then the playlists of renditions, then top playlists and indexes.

@@ -102,13 +102,13 @@ pub(crate) fn template(
     Ok(spelt)
 }
 
-/// What nodes below feature level 4 would not understand of a template.
-pub(crate) fn level_4_field(
+/// The step that a template makes by itself. `None`: it is no template of a step.
+pub(crate) fn step_of_template(
     kind: TemplateKind,
     parameters: &Map<String, Value>,
-) -> Option<&'static str> {
+) -> Option<Step> {
     let (step_kind, _) = STEP_TEMPLATES.iter().find(|(_, it)| *it == kind)?;
-    Step::read(*step_kind, &parameters.clone().into()).ok()?.level_4_field()
+    Step::read(*step_kind, &parameters.clone().into()).ok()
 }
 
 /// Refuses a text of more than `max` characters.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use media_model::{
     Fault, FaultKind,
+    findings::Findings,
     info::MediaInfo,
     inspection::InspectionReport,
     passage::Scenes,
@@ -70,6 +71,8 @@ pub(crate) struct StepStatus {
     pub(crate) review: Option<ReviewReport>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) erased: Vec<ErasedArea>,
+    #[serde(skip_serializing_if = "Findings::is_empty")]
+    pub(crate) found: Findings,
     pub(crate) started_at: Option<Timestamp>,
     pub(crate) finished_at: Option<Timestamp>,
 }
@@ -91,6 +94,7 @@ pub(crate) struct Made {
     pub(crate) scenes: Option<Scenes>,
     pub(crate) review: Option<ReviewReport>,
     pub(crate) erased: Vec<ErasedArea>,
+    pub(crate) found: Findings,
     pub(crate) warnings: Vec<String>,
     pub(crate) asset: Option<String>,
 }
@@ -172,11 +176,12 @@ impl TaskStatus {
         let Some(step) = self.steps.get_mut(lease.step) else { return };
         match ending {
             Ending::Done(made) => {
-                let Made { files, report, summary, scenes, review, erased, warnings, asset } =
+                let Made { files, report, summary, scenes, review, erased, found, warnings, asset } =
                     *made;
                 (step.files, step.files_omitted) = listed(files, files_bytes_max);
                 (step.report, step.summary) = (report, summary);
                 (step.scenes, step.review, step.erased) = (scenes, review, erased);
+                step.found = found;
                 step.warnings = warnings;
                 step.finish(TaskState::Done, None, now);
                 self.made_asset = asset.or_else(|| self.made_asset.take());

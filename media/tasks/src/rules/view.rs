@@ -106,6 +106,7 @@ fn step((spec, status): (&StepSpec, &StepStatus)) -> TaskStep {
         scenes: status.scenes.clone(),
         review: status.review.clone(),
         erased: status.erased.clone(),
+        found: status.found,
         started_at: status.started_at,
         finished_at: status.finished_at,
     }

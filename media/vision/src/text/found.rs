@@ -19,7 +19,7 @@ const LOCATING_CONFIDENCE_MIN: u32 = 40;
 /// From here on, a reading is not doubted.
 const CLEAR_CONFIDENCE: u32 = 95;
 /// No subtitle stays for so many milliseconds.
-const OVERLAY_MS: u32 = 20_000;
+pub(super) const OVERLAY_MS: u32 = 20_000;
 /// Text that is there for this share of a video, in percent, is an overlay too.
 const OVERLAY_PERCENT: u64 = 70;
 const OVERLAYS_MAX: usize = 64;
@@ -34,6 +34,8 @@ pub struct Found {
     pub(super) lines: Vec<Sighting>,
     /// For each of them.
     pub(super) is_subtitle: Vec<bool>,
+    /// What looks like a line and could not be read, by their starts.
+    pub(super) illegible: Vec<Sighting>,
 }
 
 /// Text that stays in its place, such as a channel's name.
@@ -54,11 +56,12 @@ impl Found {
             Purpose::ReadSubtitles | Purpose::ReadSlides => READING_CONFIDENCE_MIN,
         };
         sightings.iter_mut().for_each(|line| line.samples.end = line.samples.end.min(samples));
-        sightings.retain(|line| {
-            let is_text = line.confidence >= confidence_min && has_words(line);
-            is_text && line.length() > 0 && line.area.pixels() > 0
-        });
+        sightings.retain(|line| line.length() > 0 && line.area.pixels() > 0);
         sightings.sort_by_key(|line| line.samples.start);
+
+        let is_unread = |line: &mut Sighting| line.confidence < confidence_min || !has_words(line);
+        let illegible =
+            sightings.extract_if(.., is_unread).filter(Sighting::looks_like_line).collect();
 
         let mut lines = Vec::<Sighting>::new();
         for sighting in sightings {
@@ -70,7 +73,7 @@ impl Found {
         }
 
         // This takes seconds for a long video, and only here does the thread have them to spare.
-        let found = Self { search, samples, lines, is_subtitle: Vec::new() };
+        let found = Self { search, samples, lines, is_subtitle: Vec::new(), illegible };
         Self { is_subtitle: found.mark_subtitles(), ..found }
     }
 

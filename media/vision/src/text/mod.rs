@@ -6,11 +6,12 @@
 //!
 //! Codemap. In the worker: `worker` its loop; `edges` what stands still; `tracker` lines over time;
 //! `ppocr` the models; `reading` votes. Between the two: `sighting`. In the node: `found` logos,
-//! `subtitles` and `slides`.
+//! `subtitles`, `slides` and their `legibility`.
 
 mod area;
 mod edges;
 mod found;
+mod legibility;
 mod ppocr;
 mod reading;
 mod sighting;
@@ -28,6 +29,7 @@ use media_sandbox::{Program, Workspace};
 pub use self::{
     area::Area,
     found::{Found, Overlay},
+    legibility::{Legibility, knows_letter},
     slides::Slide,
     subtitles::Cue,
 };

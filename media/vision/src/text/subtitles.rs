@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::{
-    Area, Found, edges::STILL_SAMPLES, found::in_reading_order, reading::likeness,
+    Area, Found, Purpose, edges::STILL_SAMPLES, found::in_reading_order, reading::likeness,
     sighting::Sighting,
 };
 
@@ -30,12 +30,21 @@ pub struct Cue {
 }
 
 impl Found {
-    /// The burnt-in subtitles, by their starts and without overlaps.
+    /// The burnt-in subtitles, by their starts and without overlaps. To be located, they need not
+    /// be legible.
     #[must_use]
     pub fn subtitles(&self) -> Vec<Cue> {
+        let mut lines: Vec<_> = self.subtitle_lines().collect();
+        if self.search.purpose == Purpose::LocateSubtitles {
+            lines.extend(self.illegible_lines());
+            lines.sort_by_key(|line| line.samples.start);
+        }
+        self.cues(&lines)
+    }
+
+    pub(super) fn subtitle_lines(&self) -> impl Iterator<Item = &Sighting> {
         let marked = self.lines.iter().zip(&self.is_subtitle);
-        let lines = marked.filter(|(_, is_subtitle)| **is_subtitle);
-        self.cues(&lines.map(|(line, _)| line).collect::<Vec<_>>())
+        marked.filter(|(_, is_subtitle)| **is_subtitle).map(|(line, _)| line)
     }
 
     /// For each line, whether it is a subtitle.
@@ -91,7 +100,7 @@ impl Found {
         chosen
     }
 
-    fn has_usual_size(&self, line: &Sighting) -> bool {
+    pub(super) fn has_usual_size(&self, line: &Sighting) -> bool {
         let shorter_side = self.search.frame.width.min(self.search.frame.height);
         HEIGHTS.contains(&(u64::from(line.area.height) * 1_000 / u64::from(shorter_side)))
     }

@@ -1,7 +1,7 @@
 use std::ops::Range;
 
 use super::{
-    Area, Found, Purpose, Search, ppocr,
+    Area, Found, Legibility, Purpose, Search, ppocr,
     reading::{self, Reading},
     sighting::Sighting,
     tracker::{Ocr, Tracker},
@@ -255,6 +255,29 @@ fn text_elsewhere_is_subtitles_if_it_keeps_changing_or_is_in_the_given_area() {
     assert_eq!(cues(None, &top).len(), 3);
     assert_eq!(cues(None, &top[..1]), []);
     assert_eq!(cues(Some(Area::between(0, 0, 1_280, 100)), &top[..1]).len(), 1);
+}
+
+#[test]
+fn lines_that_cannot_be_read_are_counted_and_located_where_subtitles_are() {
+    let read_as = |text: &str, confidence, samples, y| Sighting {
+        text: text.into(),
+        confidence,
+        ..line(samples, 640, y, "twenty letters wide.")
+    };
+    let lines = [
+        line(0..10, 640, 640, "Good morning"),
+        read_as("", 0, 10..20, 640),
+        read_as(", .", 95, 30..40, 640),
+        read_as("Ma,", 86, 50..60, 640),
+        // A fence, and a flicker.
+        read_as("", 0, 70..80, 300),
+        read_as("", 0, 90..93, 640),
+    ];
+
+    let read = found(Purpose::ReadSubtitles, None, &lines);
+    assert_eq!((read.legibility(), read.subtitles().len()), (Legibility { read: 1, unread: 3 }, 2));
+    assert_eq!(found(Purpose::LocateSubtitles, None, &lines).subtitles().len(), 4);
+    assert_eq!(Sighting::from_line(lines[1].to_line().trim_end()).as_ref(), Some(&lines[1]));
 }
 
 #[test]

@@ -245,14 +245,14 @@ impl<O: Ocr> Tracker<O> {
         }
         self.ends.push_back((line.area, end));
 
-        let best = line.best().filter(|best| !best.text.is_empty());
-        self.ended.extend(best.filter(|_| end > line.start).map(|best| Sighting {
+        let sighting = line.best().filter(|_| end > line.start).map(|best| Sighting {
             samples: line.start..end,
             area: line.area,
             confidence: whole(best.confidence * 100.0),
             is_steady: line.steady.is_some(),
             text: best.text.clone(),
-        }));
+        });
+        self.ended.extend(sighting.filter(|it| !it.text.is_empty() || it.looks_like_line()));
     }
 }
 

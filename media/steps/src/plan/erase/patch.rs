@@ -15,7 +15,7 @@ use crate::{
         command::{Chain, Command},
         frame::Size,
         part::Part,
-        picture::enable,
+        picture::{AVERAGING, enable},
     },
 };
 
@@ -128,18 +128,18 @@ impl Patch {
         let (all, region) = command.fork(video);
         let region = region.then(format_args!("crop={size}:{left}:{top}"));
         let squares = size.times(2.0 / f64::from(self.thickness.max(16)));
-        let hidden =
-            match erased.method() {
-                EraseMethod::Fill => {
-                    let (holes, alpha) = command.fork(mask);
-                    mask = alpha;
-                    self.fill(command, region, holes).then(format_args!("scale={size}"))
-                }
-                EraseMethod::Blur => region
-                    .then(format_args!("scale={squares}:flags=area,scale={size}:flags=bicubic")),
-                EraseMethod::Mosaic => region
-                    .then(format_args!("scale={squares}:flags=area,scale={size}:flags=neighbor")),
-            };
+        let hidden = match erased.method() {
+            EraseMethod::Fill => {
+                let (holes, alpha) = command.fork(mask);
+                mask = alpha;
+                self.fill(command, region, holes).then(format_args!("scale={size}"))
+            }
+            EraseMethod::Blur => region
+                .then(format_args!("scale={squares}:flags={AVERAGING},scale={size}:flags=bicubic")),
+            EraseMethod::Mosaic => region.then(format_args!(
+                "scale={squares}:flags={AVERAGING},scale={size}:flags=neighbor"
+            )),
+        };
 
         let alpha = mask.then(format_args!("scale={size}:flags=neighbor"));
         let hidden = command.merge([hidden.then("format=yuva420p"), alpha], "alphamerge");

@@ -1,7 +1,8 @@
 //! What is erased to hide faces: a coarse black and white video, with a frame for each sample.
 //!
-//! It errs towards hiding. A single sighting counts, a face stays hidden while the detector loses
-//! it, and cuts are ignored, since a flash looks like one.
+//! It errs towards hiding: a single sighting counts, and a face stays hidden while the detector
+//! loses it. But nothing is carried into another scene, and what would hide much of the frame needs
+//! more evidence.
 
 use std::{io, ops::Range};
 
@@ -18,7 +19,7 @@ use crate::{
     plan::{
         command::{Chain, Command},
         frame::Size,
-        picture::enable,
+        picture::{AVERAGING, enable},
     },
 };
 
@@ -28,6 +29,15 @@ const CELLS: u32 = 160;
 const HOLD_S: f64 = 0.5;
 /// A track counts if its score reaches this once, and then so do its doubtful sightings.
 const SCORE_MIN: f64 = 3.0;
+/// Hands and lights pass for large faces for a moment. So a track with a side above this share of
+/// the frame's shorter one must reach that score so many times, or the clear score once.
+const LARGE_SIDE: f64 = 0.25;
+const LARGE_SIGHTINGS_MIN: usize = 3;
+const CLEAR_SCORE: f64 = 6.0;
+/// A flash looks like a cut. So a face goes on across one if it moves by no more than so many of
+/// its sides, and so many more in each second.
+const ACROSS_CUT: f64 = 0.5;
+const ACROSS_CUT_PER_S: f64 = 1.0;
 /// From the middle of a face to the left, top, right and bottom of what is hidden, in its sides.
 const EXTENT: [f64; 4] = [0.8, 1.0, 0.8, 0.8];
 /// What is left of the largest face is about so many patches across.
@@ -52,6 +62,10 @@ pub(crate) struct Mask {
     rate: u32,
     /// The side of a patch, in pixels.
     patch: f64,
+    /// How often a face appears in the item's time.
+    pub(crate) face_count: usize,
+    /// For how many seconds of that time more than half of the frame is hidden.
+    mostly_hidden: f64,
 }
 
 impl Mask {
@@ -62,24 +76,55 @@ impl Mask {
         file: String,
         out: &mut impl io::Write,
     ) -> io::Result<Self> {
-        let (frame, tracks) = (seen.frame, tracks(seen, erased));
+        let frame = seen.frame;
         let grid = frame.times(frame.factor_into(Size(CELLS, CELLS)));
+        let tracks = tracks(seen, erased);
+        let is_in_time = |sample: usize| {
+            let time = seen.start + seen.seconds_of(sample);
+            erased.start.is_none_or(|it| it.0 <= time) && erased.end.is_none_or(|it| time <= it.0)
+        };
+
         let mut waiting = covers(seen, &tracks).into_iter().peekable();
         let mut shown = Vec::<Cover>::new();
+        let mut mostly_hidden = 0;
         for sample in 0..seen.samples.len() {
-            shown.retain(|cover| cover.samples.end > sample);
             shown.extend(std::iter::from_fn(|| waiting.next_if(|it| it.samples.start <= sample)));
-            out.write_all(&draw(&shown, frame, grid))?;
+            shown.retain(|cover| cover.samples.end > sample);
+            let bits = draw(&shown, frame, grid);
+            out.write_all(&bits)?;
+
+            let cells: u32 = bits.iter().map(|byte| byte.count_ones()).sum();
+            mostly_hidden += usize::from(2 * cells > grid.0 * grid.1 && is_in_time(sample));
         }
+
         let largest = tracks.iter().flatten().map(|(_, face)| face.side).fold(0.0, f64::max);
-        let (erased, patch) = (erased.clone(), (largest / PATCHES).max(8.0));
-        Ok(Self { file, erased, frame, grid, start: seen.start, rate: seen.rate, patch })
+        let appears = |track: &&Track| track.iter().any(|(sample, _)| is_in_time(*sample));
+        Ok(Self {
+            file,
+            erased: erased.clone(),
+            frame,
+            grid,
+            start: seen.start,
+            rate: seen.rate,
+            patch: (largest / PATCHES).max(8.0),
+            face_count: tracks.iter().filter(appears).count(),
+            mostly_hidden: seen.seconds_of(mostly_hidden),
+        })
+    }
+
+    /// What to know of it before the result is published.
+    pub(crate) fn warning(&self) -> Option<String> {
+        if self.face_count == 0 {
+            return Some("no face was found, so nothing was erased".into());
+        }
+        let seconds = self.mostly_hidden;
+        (seconds > 0.0).then(|| format!("more than half of the frame is hidden for {seconds:.1} s"))
     }
 
     /// Hides the faces in frames that have the input's size and times. The mask's last frame holds
     /// for as long as the video's last one is repeated.
     pub(crate) fn apply(&self, command: &mut Command, video: Chain) -> Chain {
-        let Self { file, erased, frame, grid: Size(columns, rows), start, rate, patch } = self;
+        let Self { file, erased, frame, grid: Size(columns, rows), start, rate, patch, .. } = self;
         let input = command.own_input(&format!(
             "{BOUNDS} -f rawvideo -pixel_format monob -video_size {columns}x{rows} \
              -framerate {rate} -i {file}"
@@ -94,7 +139,7 @@ impl Mask {
             EraseMethod::Blur | EraseMethod::Fill => format!("scale={frame}:flags=bicubic"),
         };
         let (all, hidden) = command.fork(video);
-        let hidden = hidden.then(format_args!("scale={patches}:flags=area,{enlarge}"));
+        let hidden = hidden.then(format_args!("scale={patches}:flags={AVERAGING},{enlarge}"));
         let hidden = command.merge([hidden.then("format=yuva420p"), mask], "alphamerge");
         command
             .merge([all, hidden], format_args!("overlay=0:0{}", enable(erased.start, erased.end)))
@@ -102,7 +147,7 @@ impl Mask {
 }
 
 /// Those of the faces whose middle is in the box, if there is one.
-pub(super) fn tracks(seen: &Sightings, erased: &ErasedBox) -> Vec<Track> {
+pub(crate) fn tracks(seen: &Sightings, erased: &ErasedBox) -> Vec<Track> {
     let Size(width, height) = seen.frame;
     let spans = [(erased.x, erased.width, width), (erased.y, erased.height, height)];
     let is_inside = |face: &&Face| {
@@ -113,33 +158,83 @@ pub(super) fn tracks(seen: &Sightings, erased: &ErasedBox) -> Vec<Track> {
     };
     let inside = |faces: &Vec<Face>| faces.iter().filter(is_inside).copied().collect();
     let samples: Vec<_> = seen.samples.iter().map(inside).collect();
-    let mut tracks = track::link(&samples, seen.samples_in(UNSEEN_S_MAX));
-    tracks.retain(|track| track.iter().any(|(_, face)| face.score >= SCORE_MIN));
-    tracks
+    let linked = track::link(&samples, seen.samples_in(UNSEEN_S_MAX));
+
+    let in_scenes =
+        linked.iter().flat_map(|track| track.chunk_by(|one, next| goes_on(seen, one, next)));
+    in_scenes.filter(|track| is_face(track, seen.frame)).map(<[_]>::to_vec).collect()
 }
 
-/// In the order of their beginnings. Between two sightings all the way between them is hidden;
-/// beyond the ends of a track, the way that the face goes if it keeps its speed.
+/// Whether two sightings that follow each other in a track are of one face.
+fn goes_on(seen: &Sightings, (from, one): &(usize, Face), (to, next): &(usize, Face)) -> bool {
+    let [x, y] = one.middle;
+    let [next_x, next_y] = next.middle;
+    let reach = ACROSS_CUT_PER_S.mul_add(seen.seconds_of(to - from), ACROSS_CUT) * one.side;
+    seen.seconds_of(*to) < seen.scene_of(*from).end || (x - next_x).hypot(y - next_y) <= reach
+}
+
+fn is_face(track: &[(usize, Face)], frame: Size) -> bool {
+    let large_side = LARGE_SIDE * f64::from(frame.0.min(frame.1));
+    let mut likely = track.iter().map(|(_, face)| face).filter(|face| face.score >= SCORE_MIN);
+    likely.clone().count() >= LARGE_SIGHTINGS_MIN
+        || likely.any(|face| face.side <= large_side || face.score >= CLEAR_SCORE)
+}
+
+/// In the order of their beginnings.
 pub(super) fn covers(seen: &Sightings, tracks: &[Track]) -> Vec<Cover> {
-    let (hold, mut covers) = (seen.samples_in(HOLD_S), Vec::new());
-    let beyond = |(at, face): &(usize, Face), neighbour: Option<&(usize, Face)>| {
-        let further = neighbour.map_or(*face, |(then, other)| {
-            track::between(face, other, -(hold as f64) / at.abs_diff(*then) as f64)
-        });
-        around(face, &further)
-    };
+    let hold = seen.samples_in(HOLD_S);
+    let mut covers = Vec::new();
     for track in tracks {
-        let (Some(first), Some(last)) = (track.first(), track.last()) else { continue };
-        let area = beyond(first, track.get(1));
-        covers.push(Cover { samples: first.0.saturating_sub(hold)..first.0 + 1, area });
-        for ((from, one), (to, other)) in track.iter().zip(track.iter().skip(1)) {
-            covers.push(Cover { samples: *from..*to, area: around(one, other) });
+        for (one, next) in track.iter().zip(track.iter().skip(1)) {
+            covers.extend(on_the_way(one, next, hold));
         }
-        let area = beyond(last, track.iter().nth_back(1));
-        covers.push(Cover { samples: last.0..last.0 + hold + 1, area });
+        covers.extend(beyond_ends(seen, track, hold));
     }
     covers.sort_by_key(|cover| cover.samples.start);
     covers
+}
+
+/// Between two sightings, the part of the way on which a face is within `hold` samples of each.
+fn on_the_way(
+    &(from, one): &(usize, Face),
+    &(to, next): &(usize, Face),
+    hold: usize,
+) -> impl Iterator<Item = Cover> {
+    let larger = Face { side: one.side.max(next.side), ..one };
+    let at = move |sample: usize| {
+        track::between(&larger, &next, (sample.clamp(from, to) - from) as f64 / (to - from) as f64)
+    };
+    (from..to).map(move |sample| Cover {
+        samples: sample..sample + 1,
+        area: around(&at(sample.saturating_sub(hold)), &at(sample + 1 + hold)),
+    })
+}
+
+/// Before and after a track, within its scenes: the face's place, and the way that it has gone if
+/// it keeps its speed.
+fn beyond_ends(seen: &Sightings, track: &Track, hold: usize) -> Vec<Cover> {
+    let (Some(first), Some(last)) = (track.first(), track.last()) else { return Vec::new() };
+    let cover = |(at, face): &(usize, Face), inner: Option<&(usize, Face)>, sample: usize| {
+        // A frame of the mask lasts until the next sample.
+        let samples_away = if sample < *at { at - sample } else { sample + 1 - at };
+        let further = inner.filter(|(then, _)| then != at).map_or(*face, |(then, other)| {
+            track::between(face, other, -(samples_away as f64) / at.abs_diff(*then) as f64)
+        });
+        Cover { samples: sample..sample + 1, area: around(face, &further) }
+    };
+
+    // The speed between two neighbouring sightings would be mostly the detector's jitter.
+    let after_first = track.iter().find(|(at, _)| *at >= first.0 + hold).or(Some(last));
+    let before_last = track.iter().rfind(|(at, _)| at + hold <= last.0).or(Some(first));
+
+    let scene_start = seen.scene_of(first.0).start;
+    let scene_end = seen.scene_of(last.0).end;
+    let before = first.0.saturating_sub(hold)..first.0;
+    let before = before.filter(|sample| seen.seconds_of(sample + 1) > scene_start);
+    let after = (last.0..=last.0 + hold).filter(|sample| seen.seconds_of(*sample) < scene_end);
+
+    let before = before.map(|sample| cover(first, after_first, sample));
+    before.chain(after.map(|sample| cover(last, before_last, sample))).collect()
 }
 
 fn around(one: &Face, other: &Face) -> [f64; 4] {

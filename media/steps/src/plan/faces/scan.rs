@@ -29,7 +29,6 @@ pub(crate) struct Scan<'a> {
     /// Of the detector's frames, without the border.
     size: Size,
     pixel_format: &'static str,
-    finds_cuts: bool,
 }
 
 impl<'a> Scan<'a> {
@@ -42,17 +41,17 @@ impl<'a> Scan<'a> {
     /// For a detector that takes such frames. `None`: there is no video, or no need.
     pub(crate) fn new(filters: &PictureFilters, part: Part<'a>, frames: Frames) -> Option<Self> {
         let stream = part.source.video()?;
-        let finds_cuts = filters.upright.as_ref().is_some_and(|it| it.follow.is_some());
+        let follows = filters.upright.as_ref().is_some_and(|it| it.follow.is_some());
         let erased = filters.erase.iter().filter(|it| it.faces);
         let needs = erased.map(|it| (TO_ERASE.0, it.face_size_min.unwrap_or(TO_ERASE.1)));
         let short = stream.width.min(stream.height);
         let (rate, smallest) = needs
-            .chain(finds_cuts.then_some(TO_FOLLOW))
+            .chain(follows.then_some(TO_FOLLOW))
             .map(|(rate, side)| (rate, side.of(short).clamp(1, short.max(1))))
             .reduce(|one, other| (one.0.max(other.0), one.1.min(other.1)))?;
         let factor = (f64::from(frames.face_side_min) / f64::from(smallest)).min(ENLARGEMENT_MAX);
         let size = Size::of(stream).times(factor).within(frames.side_max);
-        Some(Self { part, stream, rate, size, pixel_format: frames.pixel_format, finds_cuts })
+        Some(Self { part, stream, rate, size, pixel_format: frames.pixel_format })
     }
 
     /// Of the frames that the detector gets.
@@ -63,19 +62,18 @@ impl<'a> Scan<'a> {
     /// Writes the frame that is displayed at the time of each sample to standard output.
     pub(crate) fn command(&self) -> Command {
         let mut command = Command::default();
-        let sample = format!("fps={}:start_time=0:round=up", self.rate);
         let cuts = format!(
             "scdet=t={CUT_SCORE_MIN},settb=AVTB,\
-             metadata=print:key=lavfi.scd.time:file={CUTS_FILE},{sample}"
+             metadata=print:key=lavfi.scd.time:file={CUTS_FILE},fps={}:start_time=0:round=up",
+            self.rate
         );
         // `scdet` compares the luma where there is one, so cuts do not depend on the detector.
         let planes = if self.pixel_format == "gray" { "gray" } else { "yuvj444p" };
         let opened = self.part.open(&mut command, "");
         let video = opened
             .video(self.stream)
-            .then_if(!self.finds_cuts, &sample)
             .then(format_args!("scale={},format={planes}", self.size))
-            .then_if(self.finds_cuts, cuts)
+            .then(cuts)
             .then(format_args!("pad={}:{BORDER}:{BORDER}:gray", self.padded_size()));
         command.map(video);
         // One sample more bounds the faces of the last frames.

@@ -153,3 +153,57 @@ fn a_mask_has_a_frame_for_each_sample_with_the_cells_that_a_face_touches() {
     let rows: Vec<_> = rows.map(|(number, row)| (number, row[0], row[1])).collect();
     assert_eq!(rows, (31..43).map(|number| (number, 0xfe, 0)).collect::<Vec<_>>());
 }
+
+fn mask_of(seen: &Sightings, erased: &Value) -> Mask {
+    Mask::write(seen, &json::read(erased).unwrap(), String::new(), &mut Vec::new()).unwrap()
+}
+
+#[test]
+fn a_face_is_not_hidden_in_the_scenes_beside_its_own() {
+    let at = |time: f64| vec![face(if time < 4.95 { 400.0 } else { 690.0 }, 200.0)];
+    let scenes = seen(&[4.95], at);
+    let hidden = |time| [350.0, 750.0].map(|x| is_hidden(&scenes, &json!({}), time, x));
+
+    assert_eq!([hidden(4.8), hidden(4.9), hidden(5.0)], [[true, false], [true; 2], [false, true]]);
+    assert_eq!(mask_of(&scenes, &json!({})).face_count, 2);
+}
+
+#[test]
+fn a_large_face_must_be_clear_or_be_seen_again() {
+    let count = |side: f64, score: f64, seconds: f64| {
+        let face = Face { score, ..face(600.0, side) };
+        let seen = seen(&[], |time| Vec::from_iter((time < seconds).then_some(face)));
+        mask_of(&seen, &json!({})).face_count
+    };
+
+    assert_eq!(count(400.0, 4.0, 0.15), 0);
+    assert_eq!([count(400.0, 4.0, 0.25), count(400.0, 8.0, 0.05), count(100.0, 4.0, 0.05)], [1; 3]);
+}
+
+#[test]
+fn a_jittering_box_and_a_long_way_do_not_hide_all_that_is_around_them() {
+    let jitter = seen(&[], |time| match time {
+        ..2.95 => vec![face(600.0, 100.0)],
+        ..3.05 => vec![face(660.0, 100.0)],
+        _ => Vec::new(),
+    });
+    assert!(!is_hidden(&jitter, &json!({}), 3.4, 850.0));
+
+    let lost = seen(&[], |time| match time {
+        ..3.05 => vec![face(300.0, 200.0)],
+        4.95.. => vec![face(900.0, 200.0)],
+        _ => Vec::new(),
+    });
+    assert_eq!([300.0, 900.0].map(|x| is_hidden(&lost, &json!({}), 3.1, x)), [true, false]);
+}
+
+#[test]
+fn a_mask_warns_if_it_hides_nothing_or_most_of_the_frame() {
+    let until_2_s =
+        |side| seen(&[], |time| Vec::from_iter((time < 1.95).then(|| face(640.0, side))));
+    let warning = |side, erased| mask_of(&until_2_s(side), &erased).warning().unwrap_or_default();
+
+    assert_eq!(warning(100.0, json!({})), "");
+    assert_eq!(warning(100.0, json!({"start": 5})), "no face was found, so nothing was erased");
+    assert_eq!(warning(600.0, json!({})), "more than half of the frame is hidden for 2.5 s");
+}

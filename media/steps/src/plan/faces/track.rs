@@ -12,7 +12,7 @@ const REACH_UNSEEN: f64 = 2.0;
 const GROWTH_MAX: f64 = 1.7;
 
 /// The sightings of one face, each with the number of its sample; at least one, in order.
-pub(super) type Track = Vec<(usize, Face)>;
+pub(crate) type Track = Vec<(usize, Face)>;
 
 /// Every face is in one track, whose sightings are at most `gap_max` samples apart.
 pub(super) fn link(samples: &[Vec<Face>], gap_max: usize) -> Vec<Track> {

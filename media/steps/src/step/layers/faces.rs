@@ -6,7 +6,10 @@ use std::{
     path::Path,
 };
 
-use media_model::{Fault, FaultKind, step::PictureFilters};
+use media_model::{
+    Fault, FaultKind,
+    step::{ErasedBox, PictureFilters},
+};
 use media_sandbox::faces::FACES_MAX;
 use media_vision::faces::Detector;
 
@@ -14,7 +17,7 @@ use crate::{
     plan::{
         faces::{
             Sightings,
-            mask::Mask,
+            mask::{self, Mask},
             pan::Pan,
             scan::{CUTS_FILE, Scan},
         },
@@ -64,17 +67,31 @@ fn write(
     result: Size,
     folder: &Path,
 ) -> io::Result<Faces> {
-    let mut masks = Vec::new();
-    for erased in filters.erase.iter().filter(|erased| erased.faces) {
-        let name = format!("mask{}", masks.len());
+    let mut faces = Faces::default();
+    for (index, erased) in filters.erase.iter().enumerate().filter(|(_, erased)| erased.faces) {
+        let name = format!("mask{}", faces.masks.len());
         let mut file = BufWriter::new(File::create(folder.join(&name))?);
-        masks.push(Mask::write(seen, erased, name, &mut file)?);
+        let mask = Mask::write(seen, erased, name, &mut file)?;
         file.flush()?;
+
+        *faces.count.get_or_insert(0) += mask.face_count;
+        faces.warnings.extend(mask.warning().map(|it| format!("picture.erase[{index}]: {it}")));
+        faces.masks.push(mask);
     }
+
     let upright = filters.upright.as_ref();
-    let pan = upright.and_then(|it| Some(Pan::new(it.follow?, it.smoothing, seen.frame, result)));
-    for (name, script) in pan.iter().flat_map(|pan| pan.scripts(seen)) {
-        std::fs::write(folder.join(name), script)?;
+    faces.pan = upright.and_then(|it| Some(Pan::new(it.follow?, it.smoothing, seen.frame, result)));
+    if let Some(pan) = &faces.pan {
+        for (name, script) in pan.scripts(seen) {
+            std::fs::write(folder.join(name), script)?;
+        }
+
+        let count = mask::tracks(seen, &ErasedBox::default()).len();
+        faces.count.get_or_insert(count);
+        if count == 0 {
+            let warning = "picture.upright.follow: no face was found, so the crop is in the middle";
+            faces.warnings.push(warning.into());
+        }
     }
-    Ok(Faces { masks, pan })
+    Ok(faces)
 }

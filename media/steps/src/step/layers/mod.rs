@@ -7,6 +7,7 @@ mod svg;
 
 use media_model::{
     Fault, FaultKind,
+    findings::Findings,
     step::{BurntSubtitles, PictureFilters, Watermark},
 };
 
@@ -22,7 +23,7 @@ use crate::{
         unfit,
         video::VideoPlan,
     },
-    work::{StepWork, of_field},
+    work::{MadeFile, StepOutcome, StepWork, of_field},
 };
 
 const SUBTITLE_BYTES_MAX: u64 = 16 << 20;
@@ -61,6 +62,20 @@ pub(super) async fn picture<'a>(
 /// Where the progress stands when a picture is planned.
 pub(super) const fn progress(picture: &Picture<'_>) -> f64 {
     if picture.faces.are_used() { faces::FOUND } else { picture.erasure.progress }
+}
+
+/// A step's files and warnings, with what the searches for its picture came to.
+pub(super) fn outcome(
+    picture: Picture<'_>,
+    files: Vec<MadeFile>,
+    mut warnings: Vec<String>,
+) -> StepOutcome {
+    let Picture { erasure, faces, .. } = picture;
+    warnings.extend(erasure.warnings);
+    warnings.extend(faces.warnings);
+
+    let found = Findings { faces: faces.count.and_then(Findings::count), ..Findings::default() };
+    StepOutcome { files, warnings, erased: erasure.areas, found, ..StepOutcome::default() }
 }
 
 /// The layers of the watermarks in a field.
