@@ -13,10 +13,14 @@
 //! access control; [`rtp`] jitter buffer, depacketizer and packetizer; [`rtsp`] timing of camera
 //! frames; [`mix`] layout and audio mixing; [`passthrough`] egress of one participant without
 //! transcoding; [`gop_cache`] recent frames for new viewers; [`failover`] backup encoders and
-//! slates; [`utc`] dates.
+//! slates; [`aspect`] the shape of pixels; [`silence`] audio for pushes without any; [`name_rules`]
+//! applications and automatic outputs; [`rates`] what a publisher sends; [`utc`] dates; `nal` and
+//! [`parameter_sets`] what H.264 and HEVC share; [`dropped`] what outputs leave out.
 
 pub mod aac;
 pub mod amf;
+pub mod aspect;
+pub mod dropped;
 pub mod failover;
 pub mod flv;
 pub mod gop_cache;
@@ -28,12 +32,17 @@ pub mod media;
 pub mod mix;
 pub mod mp4;
 pub mod mpeg_audio;
+mod nal;
+pub mod parameter_sets;
+pub mod name_rules;
 pub mod passthrough;
 mod player_audio;
+pub mod rates;
 pub mod record;
 pub mod rtmp;
 pub mod rtp;
 pub mod rtsp;
+pub mod silence;
 pub mod srt;
 pub mod ts;
 pub mod url_signing;

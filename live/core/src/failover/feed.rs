@@ -34,6 +34,8 @@ pub enum Link {
     Connected,
     /// The encoder has said that this is the end.
     Stopped,
+    /// The back end has ended the encoder, and so no slate may stand in for it.
+    Evicted,
 }
 
 /// A key frame and what came after it.
@@ -159,7 +161,7 @@ impl Feed {
 
     /// Whether it delivers frames.
     pub(super) fn works(&self, now: Instant) -> bool {
-        self.link != Link::Stopped && self.is_heard(now)
+        !matches!(self.link, Link::Stopped | Link::Evicted) && self.is_heard(now)
     }
 
     /// How long it has worked without a failure.

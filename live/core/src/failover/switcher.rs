@@ -225,7 +225,8 @@ impl Switcher {
     /// The encoder that is on air does not work, and no other is ready.
     fn on_outage(&mut self, now: Instant, input: Input) {
         let silent_for = self.timeline.silent_for(now);
-        let has_stopped = self.feed(input).link == Link::Stopped;
+        let link = self.feed(input).link;
+        let has_stopped = link == Link::Stopped;
         let is_slate_due = silent_for >= self.policy.slate_after;
 
         if Input::ALL.into_iter().any(|other| self.can_use(now, other)) {
@@ -239,7 +240,7 @@ impl Switcher {
         let is_connected = self.primary.link == Link::Connected
             || (self.backup.link == Link::Connected && !self.refuses_backup());
         let waits_max = self.policy.slate_after.saturating_add(self.policy.slate_for_max);
-        if has_stopped && !self.policy.covers_stop {
+        if link == Link::Evicted || (has_stopped && !self.policy.covers_stop) {
             // The other encoder may have just connected.
             if !is_connected || silent_for >= KEY_FRAME_WITHIN {
                 self.go_off(Output::Ended);
@@ -250,7 +251,9 @@ impl Switcher {
             SlateSupply::Ready(slate) if is_slate_due => {
                 self.begin_slate(now, Arc::clone(slate), now);
             }
-            SlateSupply::Coming if silent_for >= waits_max => self.go_off(Output::Ended),
+            SlateSupply::Coming if silent_for >= waits_max => {
+                self.go_off(if has_stopped { Output::Ended } else { Output::Interrupted });
+            }
             SlateSupply::Missing if has_stopped => self.go_off(Output::Ended),
             SlateSupply::Missing if !is_connected => self.go_off(Output::Interrupted),
             SlateSupply::Ready(_) | SlateSupply::Coming | SlateSupply::Missing => {}
@@ -292,7 +295,9 @@ impl Switcher {
         let is_spliced = match self.air {
             Air::Off => false,
             Air::Slate(..) => true,
-            Air::Input(..) | Air::Detached(_) => source == Source::Slate || configs != self.sent,
+            Air::Input(..) | Air::Detached(_) => {
+                source == Source::Slate || !self.sent.can_go_on_with(&configs)
+            }
         };
         let splice = is_spliced.then(|| self.timeline.gap_before(offset));
         self.out.push_back(Output::Switch { source, splice });

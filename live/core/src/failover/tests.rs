@@ -301,6 +301,30 @@ fn a_clean_stop_goes_to_the_backup_and_then_ends_the_stream_unless_it_is_covered
 }
 
 #[test]
+fn an_evicted_encoder_is_followed_by_the_other_but_never_by_the_slate() {
+    let mut studio = both_running(Policy { covers_stop: true, ..POLICY });
+    studio.disconnect(Input::Primary, Link::Evicted);
+    studio.run(5_000);
+    studio.disconnect(Input::Backup, Link::Evicted);
+    studio.run(5_000);
+
+    assert_eq!(studio.switches(), [(0, PRIMARY), (6_500, BACKUP)]);
+    assert_eq!(*studio.last(), (10_000, Output::Ended));
+}
+
+#[test]
+fn a_lost_encoder_whose_slate_is_never_made_has_not_stopped() {
+    let mut studio = Studio::new(Policy { slate_for_max: Duration::from_secs(5), ..POLICY });
+    studio.switcher.set_slate(SlateSupply::Coming);
+    studio.connect(Input::Primary, USUAL);
+    studio.run(1_000);
+    studio.disconnect(Input::Primary, Link::Absent);
+    studio.run(10_000);
+
+    assert_eq!(studio.last().1, Output::Interrupted);
+}
+
+#[test]
 fn without_a_slate_the_loss_of_the_last_encoder_is_an_interruption() {
     let mut studio = Studio::new(POLICY);
     studio.connect(Input::Primary, USUAL);

@@ -21,6 +21,8 @@ pub(super) struct Acknowledgements {
     /// The sender knows that all packets before this index are done with.
     confirmed_index: u64,
     measured: Option<RoundTrip>,
+    /// When the first ACK since the latest ACKACK was sent.
+    unanswered_since: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -43,6 +45,7 @@ impl Acknowledgements {
             unconfirmed: VecDeque::new(),
             confirmed_index: first_sequence.into(),
             measured: None,
+            unanswered_since: None,
         }
     }
 
@@ -60,6 +63,7 @@ impl Acknowledgements {
             self.unconfirmed.pop_front();
         }
         self.unconfirmed.push_back(SentAck { number: self.last_number, index, at: now });
+        self.unanswered_since.get_or_insert(now);
 
         let RoundTrip { mean, variation } = self.round_trip();
         let micros = |time: Duration| u32::try_from(time.as_micros()).unwrap_or(u32::MAX);
@@ -70,6 +74,7 @@ impl Acknowledgements {
 
     /// Takes the ACKACK for the ACK with this number.
     pub(super) fn confirm(&mut self, now: Instant, number: u32) {
+        self.unanswered_since = None;
         let Some(position) = self.unconfirmed.iter().position(|ack| ack.number == number) else {
             return;
         };
@@ -84,6 +89,16 @@ impl Acknowledgements {
                 variation: (variation * 3 + mean.abs_diff(sample)) / 4,
             },
         });
+    }
+
+    /// For how long ACKs have gone without any answer.
+    pub(super) fn unanswered_for(&self, now: Instant) -> Duration {
+        self.unanswered_since.map_or(Duration::ZERO, |since| now.since(since))
+    }
+
+    /// The smoothed round-trip time, once it has been measured.
+    pub(super) fn measured_round_trip(&self) -> Option<Duration> {
+        self.measured.map(|round_trip| round_trip.mean)
     }
 
     /// The time within which nearly every answer arrives.

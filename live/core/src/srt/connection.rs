@@ -26,6 +26,9 @@ const NAK_GAPS_MAX: usize = 128;
 const KEEP_ALIVE_AFTER: Duration = Duration::from_secs(1);
 /// A caller that sends nothing for this long, not even keep-alives, has gone.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A caller that shuts down after its ACKs have been unanswered for this long has given up, and has
+/// not finished. libsrt does so after five seconds without a packet, and says nothing of why.
+const UNANSWERED_FOR_MAX: Duration = Duration::from_secs(3);
 /// Most datagrams that wait to be sent. Further ones are dropped, as the network might drop them.
 const TRANSMITS_MAX: usize = 64;
 
@@ -86,6 +89,8 @@ pub enum Event<'a> {
 pub enum CloseReason {
     /// The caller said that this was all.
     Shutdown,
+    /// The caller gave up, because nothing reached it any more.
+    GivenUp,
     /// The caller fell silent.
     TimedOut,
 }
@@ -229,6 +234,12 @@ impl Connection {
         (self.state == State::Open).then(|| self.times.ticked + TICK)
     }
 
+    /// The smoothed round-trip time, once it has been measured.
+    #[must_use]
+    pub fn round_trip(&self) -> Option<Duration> {
+        self.acknowledgements.measured_round_trip()
+    }
+
     /// The counts since the last call.
     pub fn take_statistics(&mut self) -> Statistics {
         mem::take(&mut self.statistics)
@@ -268,7 +279,11 @@ impl Connection {
         match control {
             ControlType::HANDSHAKE => self.transmit(now, self.acceptance.clone()),
             ControlType::ACK_ACK => self.acknowledgements.confirm(now, argument),
-            ControlType::SHUTDOWN => self.state = State::Flushing(CloseReason::Shutdown),
+            ControlType::SHUTDOWN => {
+                let is_deaf = self.acknowledgements.unanswered_for(now) >= UNANSWERED_FOR_MAX;
+                let reason = if is_deaf { CloseReason::GivenUp } else { CloseReason::Shutdown };
+                self.state = State::Flushing(reason);
+            }
             ControlType::KEY_REQUEST => {
                 if self.keys.as_mut().is_some_and(|keys| keys.refresh(body).is_ok()) {
                     self.send(now, ControlType::KEY_RESPONSE, 0, body);

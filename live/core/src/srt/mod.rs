@@ -11,12 +11,13 @@
 //! cookies and routing; `request` negotiation; `rejection` its codes; `stream_id` what a caller
 //! wants to publish; `connection` timers and feedback; `receive_buffer` order, gaps and late drop;
 //! `delivery_clock` when a packet is due; `acknowledgements` ACKs and the round-trip time; `keys`
-//! decryption and key refresh.
+//! decryption and key refresh; `health` the figures of one connection.
 
 mod acknowledgements;
 mod connection;
 mod delivery_clock;
 mod handshake;
+mod health;
 mod keys;
 mod listener;
 mod packet;
@@ -27,6 +28,7 @@ mod stream_id;
 
 pub use self::{
     connection::{CloseReason, Connection, Event, Statistics},
+    health::{SrtHealth, SrtMeter},
     keys::PASSPHRASE_BYTES,
     listener::{Listener, Route},
     packet::{DATAGRAM_BYTES_MAX, SocketId},

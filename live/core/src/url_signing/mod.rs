@@ -18,6 +18,8 @@ pub const QUERY_BYTES_MAX: usize = 4096;
 /// Longest name of a stream, in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
 
+/// The application of the node's own URLs.
+const OWN_APP: &str = "live";
 /// Digits of a time, good until 2106. The hashed text does not mark where the name ends: with more
 /// digits a URL for `film6` would be one for `film` that lasts for a thousand years.
 const TIME_DIGITS_MAX: usize = 8;
@@ -73,6 +75,8 @@ pub struct AccessRequest<'a> {
     pub action: Action,
     /// The client's protocol.
     pub protocol: Protocol,
+    /// The application of an RTMP or SRT client, if it has another than `live`.
+    pub app: Option<&'a str>,
     /// The stream name.
     pub stream: &'a str,
     /// The raw query string.
@@ -140,6 +144,9 @@ pub enum AccessDenied {
     /// The name has characters that no stream has, or too many.
     #[error("a stream's name has 1 to 128 letters, digits, _, - and .")]
     Name,
+    /// No rule has the application, and the back end has not named a stream for it.
+    #[error("streams are at rtmp://HOST/live/STREAM; live.applications lacks this application")]
+    Application,
     /// No signature.
     #[error("the URL is not signed: txSecret and txTime are missing")]
     Unsigned,
@@ -248,6 +255,12 @@ pub fn is_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len())
         && text.bytes().all(allowed)
         && !text.starts_with('.')
+}
+
+/// A client's application, unless that is the node's own or none.
+#[must_use]
+pub fn other_app(app: &str) -> Option<&str> {
+    Some(app).filter(|app| !matches!(*app, "" | OWN_APP))
 }
 
 fn digest(key: &str, stream: &str, time: &str) -> String {

@@ -10,7 +10,15 @@ const NOW_S: u64 = 0x5C27_0000;
 
 fn play<'a>(stream: &'a str, query: &'a str) -> AccessRequest<'a> {
     let protocol = Protocol::Hls;
-    AccessRequest { action: Action::Play, protocol, stream, query, referer: None, address: None }
+    AccessRequest {
+        action: Action::Play,
+        protocol,
+        app: None,
+        stream,
+        query,
+        referer: None,
+        address: None,
+    }
 }
 
 #[test]

@@ -168,11 +168,16 @@ impl Switching {
                     let _is_held = self.publisher.as_ref().is_some_and(|it| it.push(unit));
                 }
                 Output::Ended | Output::Interrupted => {
-                    self.on_air = None;
+                    let eviction = match self.on_air.take() {
+                        Some(Source::Input(input)) => {
+                            self.registry.ending_eviction(&input.of_stream(self.stream.as_str()))
+                        }
+                        Some(Source::Slate) | None => None,
+                    };
                     if let Some(publisher) = self.publisher.take()
                         && output == Output::Ended
                     {
-                        publisher.end();
+                        publisher.end_after(eviction);
                     }
                 }
             }

@@ -53,6 +53,29 @@ fn a_shutdown_delivers_what_is_held_before_the_end() {
 }
 
 #[test]
+fn a_shutdown_is_no_clean_end_if_the_caller_has_not_answered_for_seconds() {
+    for (answers_until_ms, reason) in
+        [(1_000, CloseReason::GivenUp), (6_000, CloseReason::Shutdown)]
+    {
+        let mut connection = connect(0, 120, false);
+        for (index, ms) in (0..).zip((0..6_000).step_by(100)) {
+            connection.handle_datagram(at_ms(ms), data(index, low_word(ms * 1_000), None));
+            connection.handle_timeout(at_ms(ms));
+            for (kind, number, _) in feedback(&mut connection) {
+                if kind == ControlType::ACK && ms < answers_until_ms {
+                    let answer = control(ControlType::ACK_ACK, number, &[]);
+                    connection.handle_datagram(at_ms(ms), answer);
+                }
+            }
+        }
+        delivered(&mut connection, 7_000);
+
+        connection.handle_datagram(at_ms(6_000), control(ControlType::SHUTDOWN, 0, &[]));
+        assert_eq!(connection.poll_event(at_ms(6_000)), Some(Event::Closed(reason)));
+    }
+}
+
+#[test]
 fn a_silent_caller_is_kept_alive_and_then_given_up() {
     let mut connection = connect(0, 120, false);
     connection.handle_timeout(at_ms(4_990));
