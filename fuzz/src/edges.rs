@@ -3,7 +3,7 @@
 use live_core::gop_cache::GopCache;
 use live_edge::{
     splicer::Splicer,
-    wire::{LinkMessage, Question, Report, StreamMessage},
+    wire::{LinkMessage, Question, Report, StreamMessage, read_report},
 };
 use live_origin::{StreamRegistry, registry::Config};
 use proto::time::Instant;
@@ -37,6 +37,7 @@ fn stream(mut data: &[u8]) {
 }
 
 fn reports(mut data: &[u8]) {
+    drop(read_report(data));
     let registry = StreamRegistry::new(Config::default());
     let _publisher = registry.publish_as(&"s".into()).expect("an empty registry takes a stream");
     let mut audience = registry.edge_audience();

@@ -50,6 +50,7 @@ pub fn signed_url(data: &[u8]) {
         let visit = AccessRequest {
             action: Action::Play,
             protocol: Protocol::Hls,
+            app: None,
             stream,
             query,
             referer: None,

@@ -59,6 +59,8 @@ pub enum Channel {
     Encoders = 32,
     /// How many viewers of each live stream have just liked it or written in its chat.
     Reactions = 33,
+    /// Questions about the health and the viewers of one live stream.
+    StreamInspection = 34,
 }
 
 impl Channel {
@@ -81,6 +83,7 @@ impl Channel {
             | Self::Publishers
             | Self::Agents
             | Self::Encoders
+            | Self::StreamInspection
             | Self::Renditions => ConnectionClass::Main,
             Self::ChatSoftState
             | Self::RoomData

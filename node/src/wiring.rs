@@ -151,7 +151,7 @@ fn with_streams(
     let registry = live.registry();
     registry.set_back_end(services.stream_back_end());
 
-    let control = live_service::control::endpoints(gateway.state(), &registry);
+    let control = live.control_endpoints(gateway.state());
     let edges =
         live_service::edges::endpoints(gateway.state(), &cluster.mesh(), live.edge_server());
     let endpoints = library.endpoints().merge(control).merge(edges);

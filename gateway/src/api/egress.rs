@@ -17,6 +17,7 @@ use rooms_signal::streams::StreamClient;
 use state_machine::{
     egress::{Egresses, KEPT_OF_MEETING_MAX},
     shares::ParticipantEgresses,
+    stream_sessions::{self, SessionState},
 };
 
 use super::{
@@ -117,6 +118,27 @@ impl GatewayState {
         Err(NodeError::new(ErrorCode::StreamDenied, message).into())
     }
 
+    /// Refuses a name that an encoder, or anything else but an egress, publishes. The egress would
+    /// wait without a word, and take the name as soon as that publisher drops. Between egresses the
+    /// state machine decides.
+    pub(crate) async fn check_unpublished(&self, stream: &StreamName) -> Result<(), Error> {
+        let name = stream.clone();
+        let session = self.log.read(move |rows| stream_sessions::session(rows, name.as_str()));
+        let session = session.await?.filter(|session| session.state == SessionState::Live);
+        let protocol = session.and_then(|session| Some(session.feed.source?.protocol));
+        let Some(protocol) = protocol.filter(|protocol| protocol != "egress") else {
+            return Ok(());
+        };
+
+        // A session hears of its end a moment after the nodes do.
+        let mut streams = self.config.live.origin.iter().flat_map(|origin| origin.streams());
+        if !streams.any(|known| known.live && known.name == *stream) {
+            return Ok(());
+        }
+        let message = format!("stream: {stream} is live, by {protocol}; use another name");
+        Err(NodeError::new(ErrorCode::StreamBusy, message).into())
+    }
+
     /// Starts an egress for a caller whose grants and choice of name were checked.
     pub(crate) async fn start_egress(
         &self,
@@ -130,6 +152,9 @@ impl GatewayState {
             return Err(ErrorCode::LiveDisabled.into());
         }
         check_recording_names(caller, &spec)?;
+        if let StreamNaming::Exactly(name) = &stream {
+            self.check_unpublished(name).await?;
+        }
         let account = caller.key.clone();
         spec.targets = self.store_targets(&account, &spec.targets, &[]).await?;
         if let Some(selection) = &spec.selection {

@@ -17,6 +17,6 @@ mod uplink;
 pub mod wire;
 
 pub use self::{
-    server::{EdgeServer, Readiness},
+    server::{EDGES_ANSWER_WITHIN, EdgeServer, Readiness},
     uplink::{Uplink, UplinkSettings, UpstreamUrl, UpstreamUrlError},
 };

@@ -11,11 +11,14 @@ use live_core::{
     gop_cache::NewUnits,
     url_signing::{AccessRequest, AccessRules, Action, Network, Protocol, is_name},
 };
-use live_origin::registry::{AudienceSample, Banned, ViewerId};
+use live_origin::registry::{
+    AudienceSample, Banned, Departure, ListedViewer, ViewerId, ViewerInquiry,
+};
 use proto::id::StreamName;
 use serde::{Deserialize, Serialize};
 
-/// A WebSocket with [`LinkMessage`]s down and [`Report`]s up.
+/// A WebSocket with [`LinkMessage`]s down and [`Report`]s up, each with a [`ViewerReport`] behind
+/// it.
 pub(crate) const LINK_PATH: &str = "/v1/edge/link";
 /// With a stream's name behind it, a WebSocket with [`StreamMessage`]s.
 pub(crate) const STREAMS_PATH: &str = "/v1/edge/streams/";
@@ -65,6 +68,9 @@ pub enum LinkMessage {
     Lifted(Banned),
     /// Disconnects some viewers of a stream, or all.
     Disconnected(StreamName, Option<ViewerId>),
+    /// Asks about viewers, with a number for the answer. Edges of 0.3.0 cannot read it, so it goes
+    /// only to one that has sent a [`ViewerReport`].
+    Inquiry(u64, ViewerInquiry),
 }
 
 /// An upstream's state, and the cluster's rules. It holds secrets, and so is not `Debug`.
@@ -99,6 +105,24 @@ pub struct Report {
     pub edges: Vec<EdgeStatus>,
     /// Their viewers together.
     pub audiences: Vec<AudienceSample>,
+}
+
+/// What follows a [`Report`] in its message, unless the edge is of 0.3.0.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ViewerReport {
+    /// Viewers who have left the edge, or one behind it.
+    pub departures: Vec<Departure>,
+    /// The answer to the [`LinkMessage::Inquiry`] with this number.
+    pub answer: Option<(u64, InquiryAnswer)>,
+}
+
+/// What a server and the edges behind it say about their viewers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InquiryAnswer {
+    /// In the order of their ids.
+    pub viewers: Vec<ListedViewer>,
+    /// `false`: an edge is too old, or has not answered in time.
+    pub is_complete: bool,
 }
 
 /// One edge, for operators.
@@ -160,6 +184,7 @@ impl Question {
         Some(AccessRequest {
             action: Action::Play,
             protocol: protocols.into_iter().find(|known| known.name() == self.protocol)?,
+            app: None,
             stream: Some(self.stream.as_str()).filter(|name| is_name(name))?,
             query: &self.query,
             referer: self.referer.as_deref(),
@@ -174,6 +199,14 @@ impl fmt::Display for EdgeId {
     }
 }
 
+/// The two parts of an edge's message; `None`: it is malformed.
+#[must_use]
+pub fn read_report(message: &[u8]) -> Option<(Report, Option<ViewerReport>)> {
+    let (report, rest) = postcard::take_from_bytes(message).ok()?;
+    let viewers = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest).ok()?) };
+    Some((report, viewers))
+}
+
 #[expect(clippy::expect_used, reason = "only sequences of unknown length fail")]
 pub(crate) fn encode(message: &impl Serialize) -> Bytes {
     postcard::to_stdvec(message).expect("messages consist of vectors, texts and numbers").into()
@@ -184,7 +217,7 @@ mod tests {
     use std::sync::Arc;
 
     use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
-    use live_origin::registry::{Grant, Verdict, ViewerCounts};
+    use live_origin::registry::{Grant, LeaveReason, Verdict, ViewerCounts};
     use proto::media::MediaKind;
 
     use super::*;
@@ -245,6 +278,30 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_about_viewers_stay_and_edges_that_lack_them_are_understood() {
+        let viewer = ListedViewer {
+            id: 1,
+            protocol: "p".into(),
+            address: None,
+            label: Some("v".into()),
+            since_ms: 2,
+            edge: Some("e".into()),
+        };
+        let reason = LeaveReason::Disconnected;
+        let departure = Departure { stream: "s".into(), viewer, watched_ms: 3, reason };
+        let answer = Some((4, InquiryAnswer { viewers: Vec::new(), is_complete: true }));
+        let viewers = ViewerReport { departures: vec![departure], answer };
+
+        let bytes = b"\0\0\x01\x01s\x01\x01p\0\x01\x01v\x02\x01\x01e\x03\x01\x01\x04\0\x01";
+        assert_eq!(read_report(bytes), Some((Report::default(), Some(viewers))));
+        assert_eq!(read_report(b"\0\0"), Some((Report::default(), None)));
+        assert_eq!(postcard::from_bytes(bytes), Ok(Report::default()), "as 0.3.0 reads it");
+
+        let list = ViewerInquiry::List { stream: "s".into(), only: None, from: 5, limit: 6 };
+        assert_eq!(encode(&LinkMessage::Inquiry(4, list)), b"\x07\x04\0\x01s\0\x05\x06"[..]);
+    }
+
+    #[test]
     fn the_bytes_of_media_and_verdicts_stay_as_running_edges_know_them() {
         let video = VideoConfig { codec: VideoCodec::Vp9, record: "v".into(), width: 4, height: 3 };
         let audio =
@@ -259,7 +316,8 @@ mod tests {
         );
 
         let lifetime = Some(Duration::from_secs(9));
-        let grant = Grant { stream: Some("s".into()), lifetime, viewer: Some("v".into()) };
+        let viewer = Some("v".into());
+        let grant = Grant { stream: Some("s".into()), lifetime, viewer, ..Grant::default() };
         assert_eq!(encode(&Verdict::Allowed(grant)), b"\0\x01\x01s\x01\x09\0\x01\x01v"[..]);
         assert_eq!(encode(&Verdict::FailedClosed), b"\x03"[..]);
     }

@@ -3,6 +3,7 @@
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
     net::SocketAddr,
+    sync::{Arc, OnceLock},
 };
 
 use axum::{
@@ -17,12 +18,14 @@ use crate::StreamRegistry;
 pub(crate) struct StreamRequest {
     pub(crate) parts: Parts,
     pub(crate) address: Option<SocketAddr>,
+    /// The back end's label for the viewer, once that is admitted.
+    pub(crate) label: OnceLock<Arc<str>>,
 }
 
 impl StreamRequest {
     pub(crate) fn of(parts: Parts) -> Self {
         let address = parts.extensions.get().map(|ConnectInfo(address)| *address);
-        Self { parts, address }
+        Self { parts, address, label: OnceLock::new() }
     }
 
     /// A hash of client address and user agent, most likely unique to the viewer.
@@ -47,6 +50,7 @@ impl StreamRequest {
         AccessRequest {
             action: Action::Play,
             protocol,
+            app: None,
             stream,
             query: self.parts.uri.query().unwrap_or(""),
             referer: text(&self.parts.headers, &header::REFERER),

@@ -11,9 +11,12 @@
 //! the log; `saved_jobs` jobs that a file holds at level 0; `request` checks of HTTP requests;
 //! `mint` randomness; `announcement` the size of lists for other nodes. `sessions`
 //! reports publishers to the log, and `viewers` counts over the cluster. `edges` lists edges, and
-//! serves WHEP on one.
+//! serves WHEP on one. `inspection` the health and the viewers of one stream; `automatic_outputs`
+//! recording and forwarding without a request; `node_questions` what both ask other nodes;
+//! `withholding` bans that cover recordings.
 
 mod announcement;
+mod automatic_outputs;
 mod buckets;
 pub mod control;
 pub mod edges;
@@ -21,8 +24,10 @@ mod egress;
 mod faults;
 mod forwarding;
 mod ingress;
+mod inspection;
 mod live_to_rtp;
 mod mint;
+mod node_questions;
 pub mod pull;
 mod recording;
 mod remote_streams;
@@ -37,6 +42,7 @@ mod streams;
 mod testing;
 mod viewers;
 mod whep;
+mod withholding;
 
 pub use self::{
     egress::worker,

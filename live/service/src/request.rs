@@ -1,7 +1,9 @@
-//! Checks that the endpoints for pulls and recordings share.
+//! Checks that the endpoints of streams share.
+
+use std::net::IpAddr;
 
 use axum::{extract::Request, middleware::Next, response::Response};
-use live_core::url_signing::is_name;
+use live_core::url_signing::{Network, is_name};
 use platform_http::{Caller, Error};
 use proto::error::{ErrorCode, NodeError};
 use serde::de::DeserializeOwned;
@@ -25,4 +27,17 @@ pub(crate) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
 pub(crate) fn check_stream_name(stream: &str) -> Result<(), Error> {
     let wrong = Error::Malformed("a stream's name has 1 to 128 letters, digits, _, - and .");
     is_name(stream).then_some(()).ok_or(wrong)
+}
+
+/// The subscriber that has an address. An IPv6 one may also be written as its network, as bans
+/// show it.
+pub(crate) fn subscriber(text: &str) -> Result<Network, Error> {
+    let network = text.strip_suffix("/64").filter(|address| address.contains(':'));
+    let address = network.unwrap_or(text).parse::<IpAddr>();
+    address.map(Network::of_subscriber).map_err(|_| Error::field("address", "is no IP address"))
+}
+
+/// The refusal of a name that the client has chosen.
+pub(crate) fn unknown(name: &str, cause: &str) -> Error {
+    Error::field(&name.chars().take(64).collect::<String>(), cause)
 }

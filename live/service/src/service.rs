@@ -1,10 +1,16 @@
 //! The service as a node sees it: its start, its endpoints and its stop.
 
-use std::{io, net::SocketAddr, path::Path, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 
 use axum::{Router, middleware};
 use futures_util::future::join_all;
-use live_core::mp4::OpenDemuxer;
+use live_core::{mp4::OpenDemuxer, name_rules::OutputRule};
 use live_edge::EdgeServer;
 use live_origin::{
     Hls, StreamRegistry, hls, http,
@@ -14,7 +20,7 @@ use live_origin::{
 };
 use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
-use platform_http::{Authenticator, files::Files};
+use platform_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
 use platform_log::{LogClient, jobs::Runner};
 use proto::level::Level;
 use rooms_control::{IngressRequest, TapRequest};
@@ -27,11 +33,14 @@ use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{
     Settings,
+    automatic_outputs::{self, Decision},
     buckets::Buckets,
     control,
     egress::{self, EgressContext, EgressService, TargetGuard},
     faults, forwarding, ingress,
+    inspection::Inspector,
     live_to_rtp::Transcoders,
+    node_questions::NodeQuestions,
     pull::{self, Pulls},
     recording::{
         self, ClusterCatalog, FileReports, Joins, PublicAddress, RecordingJobs, Thumbnailer,
@@ -41,6 +50,7 @@ use crate::{
     request,
     sessions::StreamReports,
     streams::Streams,
+    viewers::DepartureReporter,
     whep::Whep,
 };
 
@@ -85,13 +95,13 @@ pub struct StartError {
 
 /// The live streaming service of one node.
 pub struct LiveService {
-    play_referers: Reloadable<Vec<String>>,
+    reloadable: ReloadableSettings,
     origin: Arc<Streams>,
     registry: StreamRegistry,
     rtmp_server: rtmp::RtmpServer,
     routes: Router,
     hls: Hls,
-    edge_server: EdgeServer,
+    inspector: Inspector,
     has_worker: bool,
     egress: EgressService,
     pulls: Pulls,
@@ -104,6 +114,29 @@ pub struct LiveService {
     stream_reports: StreamReports,
 }
 
+/// The settings that parts of the service read while they run.
+struct ReloadableSettings {
+    play_referers: Reloadable<Vec<String>>,
+    output_rules: Reloadable<Vec<OutputRule>>,
+    viewer_events: Reloadable<bool>,
+}
+
+impl ReloadableSettings {
+    fn new(settings: &Settings) -> Self {
+        Self {
+            play_referers: Reloadable::new(settings.streams.access.play.referers.clone()),
+            output_rules: Reloadable::new(settings.output_rules.clone()),
+            viewer_events: Reloadable::new(settings.viewer_events),
+        }
+    }
+
+    fn set(&self, settings: &Settings) {
+        self.play_referers.set(settings.streams.access.play.referers.clone());
+        self.output_rules.set(settings.output_rules.clone());
+        self.viewer_events.set(settings.viewer_events);
+    }
+}
+
 impl LiveService {
     /// Finishes recordings that were cut off, resumes jobs and listens for RTMP. Returns the events
     /// of the media threads that are not the service's own.
@@ -112,26 +145,24 @@ impl LiveService {
     /// The RTMP port is taken, or recordings or saved jobs cannot be read.
     pub async fn start(settings: Settings, parts: Parts) -> Result<(Self, Events), StartError> {
         let Parts { log, mesh, webhooks, shards, shard_events, taps, sessions, store, .. } = parts;
+        let reloadable = ReloadableSettings::new(&settings);
         let Settings { data, keys, pull_private_networks, pulls_max, recorded_max, .. } = settings;
         let listener = listen(settings.rtmp).await?;
         let buckets = Buckets::open(&settings.store, &settings.egress_buckets);
         let buckets = buckets.map_err(doing("reading live.store and egress.buckets"))?;
-        let play_referers = Reloadable::new(settings.streams.access.play.referers.clone());
         let worker = egress::worker(&settings.worker);
         let cluster = Cluster { log: &log, mesh: &mesh, store: &store, webhooks: &webhooks };
         let (registry, hls) =
             start_streams(settings.streams, settings.hls, worker.as_deref(), cluster).await;
 
         let reports = Reporter::start(&log);
-        let stream_reports = StreamReports::start(&log, &mesh, &registry);
+        let nodes = NodeQuestions::new(&mesh, &registry);
+        let automatic = automatic_outputs::start(&nodes, &reloadable.output_rules, recorded_max);
         let config = record::Config { handover: Some(data.join(HANDOVER)), ..settings.recordings };
         let place = PublicAddress::new(settings.public_url, parts.member_url);
         let files = RecordedFiles::open(&registry, config, place, &reports, cluster).await?;
         let recordings = &files.recordings;
-        let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker.clone());
-        let jobs =
-            RecordingJobs::open(&log, &registry, recordings, thumbnailer, &data, recorded_max);
-        let jobs = jobs.map_err(doing("reading recording.json"))?;
+        let jobs = files.open_jobs(&registry, worker.clone(), &data, recorded_max, &automatic)?;
         let joins = Joins::start(&log, recordings);
         let pulls = Pulls::open(&log, &registry, &data, &keys, pull_private_networks, pulls_max);
         let pulls = pulls.map_err(doing("reading pulls.json"))?;
@@ -148,11 +179,13 @@ impl LiveService {
             &guard,
             &parts.api_keys,
         );
+        let (forwarding_runner, forwarder) =
+            forwarding::start(&log, &registry, context.pusher(), &parts.api_keys, automatic);
         let runners = [
             files.catalog.start_exports(&buckets, worker.clone()),
             webhooks.start_for_egresses(guard.allows_private.clone()),
             pulls.start_ingresses(&log, &parts.api_keys, parts.open_demuxer),
-            forwarding::start(&log, &registry, context.pusher(), &parts.api_keys),
+            forwarding_runner,
         ];
         let egress = EgressService::start(&log, context.with_buckets(&buckets));
         ingress::start(&log, registry.clone(), transcoders.clone(), &shards, sessions);
@@ -160,16 +193,16 @@ impl LiveService {
         let origin =
             Streams::new(registry.clone(), whep, pulls.clone(), guard, buckets, log.node());
 
-        let rtmp_server = rtmp::RtmpServer::new(registry.clone(), settings.rtmp_per_address);
-        tokio::spawn(rtmp_server.serve(listener));
-        let auth = Authenticator::new(parts.api_keys, log);
+        let auth = Authenticator::new(parts.api_keys, log.clone());
+        let edges = EdgeServer::for_node(&registry, &hls, &settings.edge_keys);
         let service = Self {
             routes: routes(&registry, &hls, recordings, &jobs, &joins, &pulls, auth),
-            edge_server: EdgeServer::for_node(&registry, &hls, &settings.edge_keys),
-            play_referers,
+            stream_reports: start_reports(&registry, &reloadable.viewer_events, cluster),
+            inspector: Inspector::start(&log, nodes, edges, &jobs, forwarder),
+            rtmp_server: serve_rtmp(listener, &registry, settings.rtmp_per_address),
+            reloadable,
             registry,
             origin: Arc::new(origin),
-            rtmp_server,
             hls,
             has_worker: worker.is_some(),
             egress,
@@ -179,20 +212,20 @@ impl LiveService {
             runners,
             files,
             reports,
-            stream_reports,
         };
         Ok((service, rest))
     }
 
-    /// Applies the API keys, the access rules and what is allowed in private networks. The other
-    /// settings need a restart.
+    /// Applies the API keys, the rules of access, applications and outputs, the events of viewers,
+    /// and what is allowed in private networks. The other settings need a restart.
     pub fn reload(&self, settings: Settings) {
         self.pulls.reload(&settings.keys, settings.pull_private_networks);
         self.origin.target_guard.allows_private.set(settings.egress_private_networks);
-        self.play_referers.set(settings.streams.access.play.referers.clone());
+        self.reloadable.set(&settings);
         // Before the rules, whose new keys an edge that is shut out must not get.
-        self.edge_server.set_keys(&settings.edge_keys);
+        self.edge_server().set_keys(&settings.edge_keys);
         self.registry.set_access(settings.streams.access);
+        self.registry.set_applications(settings.streams.applications);
     }
 
     /// The streams of this node.
@@ -216,7 +249,7 @@ impl LiveService {
     /// The server of the edges behind this node.
     #[must_use]
     pub const fn edge_server(&self) -> &EdgeServer {
-        &self.edge_server
+        &self.inspector.edges
     }
 
     /// What decides where egresses may push.
@@ -231,7 +264,8 @@ impl LiveService {
         self.files.recordings.clone()
     }
 
-    /// The job that records a stream on request. It is leased while the stream is published.
+    /// The job that records a stream, unless an egress does. It is leased while the stream is
+    /// published.
     #[must_use]
     pub fn recording_job(&self, stream: &str) -> Option<Job> {
         self.jobs.job(stream)
@@ -240,7 +274,7 @@ impl LiveService {
     /// The hosts whose pages may play streams; none: all.
     #[must_use]
     pub fn play_referers(&self) -> Vec<String> {
-        self.play_referers.get().to_vec()
+        self.reloadable.play_referers.get().to_vec()
     }
 
     /// The streams, as the gateway sees them.
@@ -258,6 +292,13 @@ impl LiveService {
     /// The HTTP routes of playback, pulls and recordings.
     pub fn routes(&self) -> Router {
         self.routes.clone()
+    }
+
+    /// The endpoints that look into streams, disconnect and ban.
+    #[must_use]
+    pub fn control_endpoints(&self, api: &ApiState) -> Endpoints<()> {
+        control::endpoints(api, &self.registry, &self.inspector)
+            .merge(self.inspector.endpoints(api))
     }
 
     /// Frequently requested HLS files, for the gateway's fast path.
@@ -297,6 +338,16 @@ async fn listen(address: SocketAddr) -> Result<TcpListener, StartError> {
     Ok(listener)
 }
 
+fn serve_rtmp(
+    listener: TcpListener,
+    registry: &StreamRegistry,
+    per_address_max: usize,
+) -> rtmp::RtmpServer {
+    let server = rtmp::RtmpServer::new(registry.clone(), per_address_max);
+    tokio::spawn(server.serve(listener));
+    server
+}
+
 /// Starts the streams of this node, with their HLS, their bans, and their copies from other nodes.
 async fn start_streams(
     streams: registry::Config,
@@ -315,6 +366,20 @@ async fn start_streams(
     remote_streams::start(mesh, &registry, &hls, upgraded);
     control::start(log, &registry).await;
     (registry, hls)
+}
+
+/// Starts the reports of this node's publishers and viewers.
+fn start_reports(
+    registry: &StreamRegistry,
+    viewer_events: &Reloadable<bool>,
+    Cluster { log, mesh, webhooks, .. }: Cluster<'_>,
+) -> StreamReports {
+    StreamReports::start(log, mesh, registry).with_departures(DepartureReporter {
+        log: log.clone(),
+        registry: registry.clone(),
+        webhooks: webhooks.clone(),
+        is_enabled: viewer_events.clone(),
+    })
 }
 
 fn routes(
@@ -348,6 +413,7 @@ struct RecordedFiles {
     recordings: Recordings,
     catalog: Arc<ClusterCatalog>,
     reports: FileReports,
+    log: LogClient,
 }
 
 impl RecordedFiles {
@@ -374,7 +440,23 @@ impl RecordedFiles {
         let recordings = Recordings::open(registry.clone(), config, events).await;
         let recordings = recordings.map_err(opening)?;
         catalog.start(&recordings);
-        Ok(Self { recordings, catalog, reports })
+        Ok(Self { recordings, catalog, reports, log: log.clone() })
+    }
+
+    /// Starts the recorders of the streams that are recorded by request, rule or answer.
+    fn open_jobs(
+        &self,
+        registry: &StreamRegistry,
+        worker: Option<PathBuf>,
+        data: &Path,
+        recorded_max: usize,
+        automatic: &Decision,
+    ) -> Result<Arc<RecordingJobs>, StartError> {
+        let Self { log, recordings, .. } = self;
+        let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), worker);
+        let automatic = automatic.clone();
+        RecordingJobs::open(log, registry, recordings, thumbnailer, data, recorded_max, automatic)
+            .map_err(doing("reading recording.json"))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf};
 
+use live_core::name_rules::OutputRule;
 use live_origin::{hls, record, registry};
 use storage_io::S3;
 
@@ -13,6 +14,10 @@ pub struct Settings {
     pub keys: BTreeMap<String, String>,
     /// Access rules and limits of streams.
     pub streams: registry::Config,
+    /// Which streams are recorded and forwarded without a request.
+    pub output_rules: Vec<OutputRule>,
+    /// Whether viewers who leave cause webhooks.
+    pub viewer_events: bool,
     /// The keys with which edges are admitted.
     pub edge_keys: Vec<String>,
     /// Segments and playlists.

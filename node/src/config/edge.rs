@@ -22,6 +22,7 @@ const READ_BY_EDGES: &[&str] = &[
     "edge",
     "egress.worker",
     "limit.joins_per_second",
+    "live.applications",
     "live.opus_transcoders",
     "live.rtmp_per_address",
     "live.rtmps_port",

@@ -199,6 +199,16 @@ impl Config {
         self.check_values()
     }
 
+    fn check_name_rules(&self) -> anyhow::Result<()> {
+        for (index, rule) in self.live.applications.iter().enumerate() {
+            rule.check().map_err(|cause| anyhow::anyhow!("live.applications[{index}].{cause}"))?;
+        }
+        for (index, rule) in self.live.outputs.iter().enumerate() {
+            rule.check().map_err(|cause| anyhow::anyhow!("live.outputs[{index}].{cause}"))?;
+        }
+        Ok(())
+    }
+
     /// The checks that hold for a node and for an edge.
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
@@ -256,6 +266,7 @@ impl Config {
         if !passphrase.is_empty() && !PASSPHRASE_BYTES.contains(&passphrase.len()) {
             bail!("live.srt_passphrase must have 10 to 79 bytes, or be empty");
         }
+        self.check_name_rules()?;
         self.cluster.check()?;
         self.path_prefix()?;
         for mime in &self.rtc.codecs {

@@ -262,7 +262,8 @@ pub(crate) struct Live {
     /// Give all nodes the same value: a new pull is refused when there are so many for each node.
     pub(crate) pulls_max: usize,
     /// The most streams that are recorded on request, from 1 to 65536. The cluster takes so many
-    /// for each node, so give all nodes the same value.
+    /// for each node, so give all nodes the same value. A node records as many again by
+    /// `live.outputs` and by the back end's answers.
     pub(crate) recorded_max: usize,
     /// The most RTMP and RTMPS connections from one IPv4 address or IPv6 /64. Raise it behind a
     /// proxy or a large NAT. 0 means no limit.
@@ -281,8 +282,8 @@ pub(crate) struct Live {
     /// ended counts for three more seconds. 0 means no limit.
     pub(crate) srt_per_address: usize,
     /// The most streams whose video this node transcodes for WHEP viewers at once, because it has
-    /// B-frames or is neither H.264 nor VP8. The default is one for each core, and 0 transcodes
-    /// none.
+    /// B-frames or unusual pixels, or is neither H.264 nor VP8. The default is one for each core,
+    /// and 0 transcodes none.
     pub(crate) whep_transcoders: Option<usize>,
     /// The most streams whose AAC audio this node transcodes to Opus at once, for WHEP viewers and
     /// ingresses. Each takes a process, and further ones have no audio. The default is 64.
@@ -311,6 +312,17 @@ pub(crate) struct Live {
     pub(crate) screenshots_days: u32,
     /// The S3 bucket that finished recordings are uploaded to.
     pub(crate) store: S3,
+    /// Whether the webhook [`stream_viewers_left`](../streaming/events.md#when-viewers-leave)
+    /// tells how long each viewer of this node and of its edges has watched. It has their
+    /// addresses.
+    pub(crate) viewer_events: bool,
+    /// The [applications](../streaming/moving.md) beside `live` that RTMP and SRT clients may use.
+    /// The first that matches counts. Give all nodes and edges the same list.
+    pub(crate) applications: Vec<live_core::name_rules::ApplicationRule>,
+    /// The streams of encoders and pulls that are [recorded and
+    /// forwarded](../streaming/moving.md#recording-and-forwarding) without a request. The first
+    /// entry that matches counts. Give all nodes the same list.
+    pub(crate) outputs: Vec<live_core::name_rules::OutputRule>,
 }
 
 /// Rooms sent out as streams.
@@ -513,6 +525,9 @@ impl Default for Live {
             recordings_days: 0,
             screenshots_days: 0,
             store: S3::default(),
+            viewer_events: false,
+            applications: Vec::new(),
+            outputs: Vec::new(),
         }
     }
 }

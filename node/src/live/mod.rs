@@ -33,12 +33,15 @@ pub(crate) fn settings(config: &Config) -> anyhow::Result<live_service::Settings
         keys: config.keys.clone(),
         streams: registry::Config {
             access: StreamAccess { push, play },
+            applications: live.applications.clone(),
             write_timeout: config.timeouts.write(),
             hls_viewer_timeout: config.timeouts.hls_viewer(),
             streams_max: live.streams_max,
             viewers_max: live.viewers_max,
             ..registry::Config::default()
         },
+        output_rules: live.outputs.clone(),
+        viewer_events: live.viewer_events,
         edge_keys: live.edge_keys.clone(),
         hls: window(live),
         recordings: recordings(config)?,

@@ -39,6 +39,7 @@ const PRIVATE_READS: &[&str] = &[
     "GET /v1/search",
     "GET /v1/sms/messages",
     "GET /v1/storage/objects/",
+    "GET /v1/streams/{stream}/viewers",
     "GET /v1/sync",
     "GET /v1/threads",
 ];

@@ -160,7 +160,7 @@ metrics! {
         Counter stoa_gateway_sockets_slow_total() "Signalling sockets that did not drain."
         Counter stoa_gateway_joins_limited_total() "Joins over the rate limit."
         Counter stoa_gateway_joins_refused_total() "Joins refused for token or state."
-        Gauge stoa_meeting_standings() "People and links whose visit or removal the cluster remembers. From 131 072 on, it notes no further visits."
+        Gauge stoa_meeting_standings() "Visits and removals that meetings remember. From 131 072 on, no visit is added."
         Counter stoa_doors_refused_total() "Changes of a lock, a waiting room or breakout rooms that a limit refused."
         Counter stoa_gateway_resumes_total() "Attempts to resume a session after its signalling broke."
         Counter stoa_gateway_forwards_total(outcome) "Requests for a session on another node."
@@ -262,6 +262,11 @@ metrics! {
         Counter stoa_live_viewers_disconnected_total() "Viewers disconnected or banned by request."
         Counter stoa_hls_answers_dropped_total()
             "Answers of the back end about HLS viewers that were forgotten for lack of room."
+        Counter stoa_hls_viewers_unlisted_total()
+            "Requests of HLS viewers for whom the list of viewers had no room."
+        Counter stoa_live_departures_lost_total() "Viewers who left while too many waited to be reported."
+        Counter stoa_live_recordings_refused_total()
+            "Recordings by a rule or by the back end's answer beyond live.recorded_max."
         Counter stoa_live_streams_refused_total() "Streams over the node's limit."
         Counter stoa_live_streams_unannounced_total()
             "Streams beyond the megabyte of names that is announced to other nodes."
@@ -285,6 +290,7 @@ metrics! {
         Counter stoa_live_fault_events_lost_total() "Stream faults without a webhook."
         Counter stoa_live_switches_total(source) "Sources put on air: primary, backup or slate."
         Counter stoa_live_slate_failures_total() "Slates that could not be made."
+        Counter stoa_live_frames_dropped_total(output) "Frames that an output left out: hls, recording, push or viewer."
         Counter stoa_live_pull_failures_total() "Failed pulls from other servers."
         Counter stoa_live_push_failures_total() "Failed pushes to other servers."
         Counter stoa_live_targets_refused_total() "Targets of streams beyond 1000 on a node."

@@ -86,6 +86,17 @@ fn egress_info(file: &RecordedFile) -> Option<pb::EgressInfo> {
     })
 }
 
+/// The payload about viewers who have left a stream.
+pub(crate) fn viewers_left(stream: &StreamName, viewers: &Value) -> Payload {
+    // A queue of its own, so that a crowd holds up neither the stream's end nor its recordings.
+    let queue = format!("viewers/{stream}");
+    let fields = [("stream", json!(stream).to_string()), ("viewers", viewers.to_string())];
+    Payload {
+        fields: fields.map(|(name, json)| (name.to_owned(), json)).into(),
+        ..Payload::new(WebhookKind::StreamViewersLeft, queue.into(), Subject::None)
+    }
+}
+
 /// The payload about media that a stream loses.
 pub(crate) fn stream_fault(stream: &StreamName, stage: &str, reason: &str) -> Payload {
     let fault = json!({ "stream": stream, "stage": stage, "reason": reason });

@@ -137,6 +137,11 @@ impl Webhooks {
         self.report(|| body::stream_fault(stream, stage, reason));
     }
 
+    /// Reports viewers who have left a stream, as a list. Never blocks.
+    pub fn notify_viewers_left(&self, stream: &StreamName, viewers: &serde_json::Value) {
+        self.report(|| body::viewers_left(stream, viewers));
+    }
+
     /// How this node's deliveries went since the start.
     #[must_use]
     pub fn counts(&self) -> WebhookCounts {

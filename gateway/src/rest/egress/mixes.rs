@@ -79,6 +79,7 @@ async fn set(
     let (egress, action) = if let Some((_, egress)) = running {
         (egress.id, Action::Update { inputs, spec })
     } else {
+        api.check_unpublished(&stream).await?;
         let quota = api.config.live.quota;
         let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();
         (egress_id(rand::random()), Action::Start { inputs, spec, account, quota, room_sid })

@@ -14,11 +14,11 @@ use futures_util::{
 use live_origin::registry::Moderation;
 use proto::id::StreamName;
 use tokio::{
-    sync::broadcast::error::RecvError,
+    sync::{broadcast::error::RecvError, mpsc},
     time::{MissedTickBehavior, interval, timeout},
 };
 
-use super::{EdgeServer, LISTED_MAX, Readiness};
+use super::{EdgeServer, LISTED_MAX, LinkInquiries, Readiness};
 use crate::wire::{
     self, HEARTBEAT_EVERY, LinkMessage, NAME_BYTES_MAX, Report, SILENCE_MAX, SNAPSHOT_WITHIN, Terms,
 };
@@ -41,18 +41,26 @@ impl ServedLink {
         let state = &self.server.0;
         let number = state.next_link.fetch_add(1, Ordering::Relaxed);
         let (sink, source) = socket.split();
+        let (inquiries, unsent) = LinkInquiries::new();
+        let inquiries = Arc::new(inquiries);
+        state.inquiries.lock().insert(number, Arc::clone(&inquiries));
         tokio::select! {
-            _ = self.inform(sink) => {}
-            _ = self.count(source, number) => {}
+            _ = self.inform(sink, unsent) => {}
+            _ = self.count(source, number, &inquiries) => {}
         }
 
+        state.inquiries.lock().remove(&number);
         let reported = state.edges.lock().remove(&number);
         if let Some(edge) = reported.as_deref().and_then(<[_]>::first) {
             tracing::info!(edge = edge.name, "edge left");
         }
     }
 
-    async fn inform(&self, mut sink: Sink) -> Option<()> {
+    async fn inform(
+        &self,
+        mut sink: Sink,
+        mut inquiries: mpsc::Receiver<LinkMessage>,
+    ) -> Option<()> {
         // Subscribed before the first messages are made, so that no change falls in between.
         let state = &self.server.0;
         let mut moderations = state.registry.subscribe_moderations();
@@ -86,6 +94,7 @@ impl ServedLink {
                     // After a lag, the changes that still wait lead to the same bans again.
                     self.message_for(moderation.unwrap_or(Moderation::BansReplaced))
                 }
+                Some(inquiry) = inquiries.recv() => inquiry,
             };
             write(&mut sink, &message).await?;
         }
@@ -125,14 +134,19 @@ impl ServedLink {
         }
     }
 
-    async fn count(&self, mut source: SplitStream<WebSocket>, number: u64) -> Option<()> {
+    async fn count(
+        &self,
+        mut source: SplitStream<WebSocket>,
+        number: u64,
+        inquiries: &LinkInquiries,
+    ) -> Option<()> {
         let state = &self.server.0;
         let mut audience = state.registry.edge_audience();
         let mut patience = SNAPSHOT_WITHIN;
         loop {
             let message = timeout(patience, source.next()).await.ok()??.ok()?;
             let Message::Binary(bytes) = message else { continue };
-            let Report { mut edges, audiences } = postcard::from_bytes(&bytes).ok()?;
+            let (Report { mut edges, audiences }, viewers) = wire::read_report(&bytes)?;
             if !self.server.accepts(&self.key_digest) {
                 return None;
             }
@@ -146,6 +160,9 @@ impl ServedLink {
                 tracing::info!(edge = name, "edge linked");
             }
             audience.report(audiences);
+            if let Some(viewers) = viewers {
+                self.server.on_viewer_report(inquiries, viewers);
+            }
         }
     }
 }

@@ -1,9 +1,10 @@
 //! The upstream's end, which is the same on a node and on an edge.
 //!
 //! Codemap: this file holds what all connections share; `routes` admits requests; `link` serves an
-//! edge's link; `copy` sends it one stream.
+//! edge's link; `copy` sends it one stream; `inquiries` asks it about viewers.
 
 mod copy;
+mod inquiries;
 mod link;
 mod routes;
 
@@ -24,6 +25,9 @@ use tokio::{
     time::sleep,
 };
 
+pub use self::inquiries::EDGES_ANSWER_WITHIN;
+pub(crate) use self::inquiries::INQUIRIES_MAX;
+use self::inquiries::LinkInquiries;
 use crate::wire::{EdgeId, EdgeStatus};
 
 /// Most edges directly behind one server.
@@ -52,6 +56,8 @@ struct ServerState {
     streams: watch::Sender<Arc<BTreeSet<StreamName>>>,
     /// The edges that each link has reported last, by its number.
     edges: Mutex<BTreeMap<u64, Vec<EdgeStatus>>>,
+    /// By the number of their link.
+    inquiries: Mutex<BTreeMap<u64, Arc<LinkInquiries>>>,
     next_link: AtomicU64,
     links: Capacity,
     copies: Capacity,
@@ -76,6 +82,7 @@ impl EdgeServer {
             chain: watch::Sender::new(None),
             streams: watch::Sender::default(),
             edges: Mutex::default(),
+            inquiries: Mutex::default(),
             next_link: AtomicU64::new(0),
             links: Capacity::new(LINKS_MAX, metrics::gauge!("stoa_edge_links")),
             copies: Capacity::new(COPIES_MAX, metrics::gauge!("stoa_edge_copies")),

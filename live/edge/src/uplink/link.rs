@@ -11,21 +11,30 @@ use futures_util::{
     stream::{SplitSink, SplitStream},
 };
 use live_core::url_signing::StreamAccess;
+use live_origin::registry::{ListedViewer, ViewerInquiry};
 use proto::id::{NodeId, StreamName};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::{
+    sync::mpsc,
+    time::{Instant, MissedTickBehavior, interval},
+};
 use tokio_tungstenite::tungstenite::Message;
 
 use super::{
     Route, UplinkState,
     upstream::{Socket, Upstream, UpstreamError, receive},
 };
-use crate::wire::{
-    self, EdgeId, EdgeStatus, HEARTBEAT_EVERY, LinkMessage, Report, SILENCE_MAX, SNAPSHOT_WITHIN,
-    TIERS_MAX, Terms,
+use crate::{
+    server::INQUIRIES_MAX,
+    wire::{
+        self, EdgeId, EdgeStatus, HEARTBEAT_EVERY, InquiryAnswer, LinkMessage, Report, SILENCE_MAX,
+        SNAPSHOT_WITHIN, TIERS_MAX, Terms, ViewerReport,
+    },
 };
 
 /// The node that an edge's registry takes any upstream for.
 const UPSTREAM: NodeId = NodeId(0);
+/// Most departures in one report, which then has at most 5 MB of them.
+const DEPARTURES_PER_REPORT_MAX: usize = 8_192;
 
 /// What an upstream must offer for a link.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,12 +79,14 @@ impl Link {
     /// Serves from this link until it fails. Viewers are reported from `counts_from` on.
     pub(super) async fn run(self, state: &UplinkState, counts_from: Instant) -> UpstreamError {
         let (sink, source) = self.socket.split();
-        let follower = Follower { state, upstream: self.upstream, streams: BTreeMap::new() };
+        let (answers, unsent) = mpsc::channel(INQUIRIES_MAX);
+        let follower =
+            Follower { state, upstream: self.upstream, streams: BTreeMap::new(), answers };
         let Err(error) = tokio::select! {
             // The first report needs the terms.
             biased;
             failed = follower.run(self.snapshot, source) => failed,
-            failed = report(state, sink, counts_from) => failed,
+            failed = report(state, sink, counts_from, unsent) => failed,
         };
         error
     }
@@ -93,6 +104,8 @@ struct Follower<'a> {
     state: &'a UplinkState,
     upstream: Arc<Upstream>,
     streams: BTreeMap<StreamName, NodeId>,
+    /// The answers to inquiries, for the next report.
+    answers: mpsc::Sender<(u64, InquiryAnswer)>,
 }
 
 impl Follower<'_> {
@@ -123,8 +136,17 @@ impl Follower<'_> {
             LinkMessage::Disconnected(stream, viewer) => {
                 registry.disconnect_viewers(&stream, viewer.as_ref());
             }
+            LinkMessage::Inquiry(number, inquiry) => self.answer(number, inquiry),
         }
         Ok(())
+    }
+
+    /// The link goes on while the edges behind this one are asked.
+    fn answer(&self, number: u64, inquiry: ViewerInquiry) {
+        // An inquiry that gets no answer makes the upstream's list incomplete.
+        let Ok(place) = self.answers.clone().try_reserve_owned() else { return };
+        let server = self.state.server.clone();
+        tokio::spawn(async move { place.send((number, server.inquire(&inquiry).await)) });
     }
 
     fn apply_terms(&self, terms: Terms) -> Result<(), UpstreamError> {
@@ -155,20 +177,36 @@ async fn report(
     state: &UplinkState,
     mut sink: SplitSink<Socket, Message>,
     counts_from: Instant,
+    mut answers: mpsc::Receiver<(u64, InquiryAnswer)>,
 ) -> Result<Infallible, UpstreamError> {
     let mut ticks = interval(HEARTBEAT_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        let now = ticks.tick().await;
+        let answer = tokio::select! {
+            _ = ticks.tick() => None,
+            Some(answer) = answers.recv() => Some(answer),
+        };
         state.registry.forget_expired();
 
         let mut report = Report { edges: vec![own_status(state)], audiences: Vec::new() };
         report.edges.extend(state.server.edges());
-        if now >= counts_from {
+        if Instant::now() >= counts_from {
             report.audiences = state.registry.sample_audiences();
         }
-        sink.send(Message::Binary(wire::encode(&report))).await.map_err(Box::new)?;
+        let message = wire::encode(&(report, viewer_report(state, answer)));
+        sink.send(Message::Binary(message)).await.map_err(Box::new)?;
     }
+}
+
+fn viewer_report(state: &UplinkState, mut answer: Option<(u64, InquiryAnswer)>) -> ViewerReport {
+    // Those of the edges behind this one have a name already.
+    let name_edge = |viewer: &mut ListedViewer| {
+        viewer.edge.get_or_insert_with(|| state.name.clone());
+    };
+    let mut departures = state.registry.take_departures(DEPARTURES_PER_REPORT_MAX);
+    departures.iter_mut().map(|departure| &mut departure.viewer).for_each(name_edge);
+    answer.iter_mut().flat_map(|(_, answer)| &mut answer.viewers).for_each(name_edge);
+    ViewerReport { departures, answer }
 }
 
 fn own_status(state: &UplinkState) -> EdgeStatus {

@@ -229,7 +229,9 @@ impl Hls {
         } else {
             metrics::counter!("stoa_hls_playlists_total").increment(1);
             if is_from_viewer(asked) {
-                registry.record_relayed_viewer(&stream.into(), asked.viewer_hash());
+                let who = asked.viewer_hash();
+                registry.record_relayed_viewer(&stream.into(), who);
+                serve::list_viewer(self, stream, who, asked);
             }
             let is_reload = request.query.blocking_reload.is_some();
             let cache_control = if is_reload { CACHE_ASKED } else { CACHE_LATEST };

@@ -11,7 +11,7 @@ use axum::http::{HeaderValue, Response, StatusCode, header};
 use bytes::Bytes;
 use live_core::{
     hls::{Availability, File as Kept, LiveEdge, Query, QueryError},
-    url_signing::Protocol,
+    url_signing::{Network, Protocol},
 };
 use platform_http::files::FileResponse;
 use proto::error::ErrorCode;
@@ -207,7 +207,12 @@ pub(super) async fn admit<'a>(
     if asked.parts.extensions.get::<Admitted>().is_some() {
         return Ok(Cow::Borrowed(stream));
     }
-    hls.shared.registry.admit_request(&asked.access_request(Protocol::Hls, stream)).await
+    let request = asked.access_request(Protocol::Hls, stream);
+    let grant = hls.shared.registry.grant_of_request(&request).await?;
+    if let Some(label) = grant.viewer {
+        asked.label.get_or_init(|| label);
+    }
+    Ok(grant.stream.map_or(Cow::Borrowed(stream), |stream| Cow::Owned(stream.to_string())))
 }
 
 /// The stream's segmenter, and the query of an admitted request.
@@ -224,7 +229,18 @@ fn open(
 
 fn count_viewer(hls: &Hls, stream: &str, asked: &StreamRequest) {
     if is_from_viewer(asked) {
-        hls.shared.registry.record_hls_viewer(&stream.into(), asked.viewer_hash());
+        let who = asked.viewer_hash();
+        hls.shared.registry.record_hls_viewer(&stream.into(), who);
+        list_viewer(hls, stream, who, asked);
+    }
+}
+
+/// Keeps the viewer who asks for a playlist in the stream's list.
+pub(super) fn list_viewer(hls: &Hls, stream: &str, who: u64, asked: &StreamRequest) {
+    // The request for a text track was admitted elsewhere, and has lost its label.
+    if asked.parts.extensions.get::<Admitted>().is_none() {
+        let address = asked.address.map(|address| Network::of_subscriber(address.ip()));
+        hls.shared.registry.follow_hls_viewer(stream, who, address, asked.label.get());
     }
 }
 

@@ -45,7 +45,7 @@ pub trait Catalog: fmt::Debug + Send + Sync {
     /// Whether another node has delivered the recorder's file `id`, and so gives it to the library.
     fn is_delivered_elsewhere(&self, id: u64) -> Answer<'_, bool>;
 
-    /// Whether a review has blocked a stream, so that its viewers do not get its past either.
+    /// Whether a stream's ban keeps its past from its viewers too, as that of a review does.
     fn is_blocked<'a>(&'a self, stream: &'a str) -> Answer<'a, bool>;
 
     /// Deletes a file.

@@ -12,7 +12,9 @@ use live_core::{
 };
 use proto::id::StreamName;
 
-use super::{Eviction, Publisher, PublisherSource, StreamError, StreamRegistry};
+use super::{
+    Eviction, Publisher, PublisherSource, StreamError, StreamRegistry, admission::unknown_app,
+};
 use crate::clock::unix_s;
 
 /// A key's own signature need not last longer than the request it is made for.
@@ -43,9 +45,9 @@ impl StreamRegistry {
             }
             Err(refused) => {
                 // Where a back end decides, any name may be a secret that it maps to a stream.
-                let is_reviewed = self.shared.admission.reviewer(Action::Push).is_some();
-                let stream = if is_reviewed { "***" } else { shown(visit.stream) };
-                tracing::info!(stream, address, %refused, "push refused");
+                let stream = if self.reviews_publishers() { "***" } else { shown(visit.stream) };
+                let app = visit.app.map(shown);
+                tracing::info!(app, stream, address, %refused, "push refused");
             }
         }
         published
@@ -55,18 +57,26 @@ impl StreamRegistry {
         if self.shared.config.is_edge {
             return Err(StreamError::Refused("this is an edge: publish to a node".to_owned()));
         }
+        let ruled = self.shared.admission.stream_in_app(visit);
+        if ruled.is_none() && !self.reviews_publishers() {
+            return Err(unknown_app());
+        }
+        let visit = &AccessRequest { stream: ruled.as_deref().unwrap_or(visit.stream), ..*visit };
         let requested = self.authorized_stream(visit).await?;
         self.check_publisher_ban(&requested)?;
 
         // The back end sees the stream of a key, and never the key.
         let question = AccessRequest { stream: requested.as_str(), ..*visit };
         let grant = Box::pin(self.shared.admission.review(&question)).await?;
-        let name = grant.stream.unwrap_or_else(|| requested.clone());
+        // A back end that knows nothing of applications must not open them all by allowing.
+        let name = grant.stream.or_else(|| ruled.is_some().then(|| requested.clone()));
+        let name = name.ok_or_else(unknown_app)?;
         self.check_publisher_ban(&name)?;
 
         let mut publisher = self.acquire_source(&name, Input::of_query(visit.query)).await?;
         publisher.ends_at = grant.lifetime.map(|lifetime| self.shared.clock.now() + lifetime);
-        Ok(publisher.with_source(PublisherSource::of(visit)))
+        let source = PublisherSource { outputs: Some(grant.outputs), ..PublisherSource::of(visit) };
+        Ok(publisher.with_source(source))
     }
 
     /// The stream that a publisher's signature or key is good for.

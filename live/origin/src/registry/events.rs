@@ -16,6 +16,7 @@ use live_core::{
     failover::{self, Input},
     gop_cache::GopCache,
     media::{AudioCodec, VideoCodec},
+    name_rules::OutputChoice,
     url_signing::AccessRequest,
 };
 use parking_lot::Mutex;
@@ -40,20 +41,23 @@ pub struct PublisherSource {
     pub address: Option<IpAddr>,
     /// The query of an encoder's URL, without its signature.
     pub query: String,
+    /// What the back end has said about recording and forwarding. `None`: the stream is made from
+    /// a request that names its own outputs, and no rule applies to it.
+    pub outputs: Option<OutputChoice>,
 }
 
 impl PublisherSource {
     /// A pull from another server.
-    pub const PULL: Self = Self::internal("pull");
+    pub const PULL: Self = Self::internal("pull", Some(OutputChoice::NONE));
     /// The egress of a room.
-    pub const EGRESS: Self = Self::internal("egress");
+    pub const EGRESS: Self = Self::internal("egress", None);
     /// A task that changes another stream.
-    pub const TASK: Self = Self::internal("task");
+    pub const TASK: Self = Self::internal("task", None);
     /// The recording of a web page.
-    pub const PAGE: Self = Self::internal("page");
+    pub const PAGE: Self = Self::internal("page", None);
 
-    const fn internal(protocol: &'static str) -> Self {
-        Self { protocol, address: None, query: String::new() }
+    const fn internal(protocol: &'static str, outputs: Option<OutputChoice>) -> Self {
+        Self { protocol, address: None, query: String::new(), outputs }
     }
 
     /// The encoder that made a request.
@@ -68,7 +72,8 @@ impl PublisherSource {
         }
         query.pop();
 
-        Self { protocol: request.protocol.name(), address: request.address, query }
+        let outputs = Some(OutputChoice::NONE);
+        Self { protocol: request.protocol.name(), address: request.address, query, outputs }
     }
 }
 
@@ -255,6 +260,7 @@ impl Publisher {
     #[must_use]
     pub fn with_source(self, source: PublisherSource) -> Self {
         self.update(|current| current.source = Some(source));
+        self.registry.notify_change();
         self
     }
 
@@ -269,6 +275,7 @@ impl Publisher {
     /// For a switcher: says what it has on air, at first and after each switch.
     pub fn switched(&self, on_air: failover::Source) {
         self.update(|current| current.on_air = Some(on_air));
+        self.registry.notify_change();
     }
 
     /// For its last event: viewers may have come since the last check.
@@ -325,6 +332,13 @@ impl StreamRegistry {
     pub fn source_of(&self, name: &StreamName) -> Option<PublisherSource> {
         let stream = self.shared.streams.read().get(name).cloned()?;
         stream.events.current.lock().source.clone()
+    }
+
+    /// What a stream's switcher has on air, if that is on this node.
+    #[must_use]
+    pub fn on_air(&self, name: &StreamName) -> Option<failover::Source> {
+        let stream = self.shared.streams.read().get(name).cloned()?;
+        stream.events.current.lock().on_air
     }
 
     /// A copy of the list, so that a walk over thousands does not hold up new streams.
@@ -444,6 +458,7 @@ mod tests {
         let request = AccessRequest {
             action: Action::Push,
             protocol: Protocol::Srt,
+            app: None,
             stream: "show",
             query: &query,
             referer: None,

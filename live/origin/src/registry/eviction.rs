@@ -4,11 +4,13 @@ use std::sync::atomic::Ordering;
 
 use live_core::failover::{Input, public_name};
 use proto::id::StreamName;
+use serde::{Deserialize, Serialize};
 
 use super::{Publisher, PublisherChange, StreamRegistry, stream::Stream};
 
-/// Why a publisher has lost its stream. The text is for the encoder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+/// Why a publisher has lost its stream. The text is for the encoder. Nodes exchange it, so
+/// variants are append-only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Eviction {
     /// Another publisher has the name, on this node or on another.
     #[error("another publisher has taken the stream over")]
@@ -40,6 +42,16 @@ impl Publisher {
         })
     }
 
+    /// As [`Self::end`], for a publisher that passes on the stream of another. If that one was
+    /// evicted, this stream ends for the same reason.
+    pub fn end_after(self, eviction: Option<Eviction>) {
+        if let Some(eviction) = eviction {
+            self.record_peak();
+            self.registry.evict_ticket(&self.stream, self.ticket, eviction);
+        }
+        self.end();
+    }
+
     /// Ends its stream if the lifetime that the back end allowed has passed.
     pub(super) fn enforce_lifetime(&self) {
         if self.ends_at.is_some_and(|at| self.registry.shared.clock.now() >= at) {
@@ -55,6 +67,12 @@ impl Stream {
         *self.eviction.lock() = Some((ticket, eviction));
         self.events.close(PublisherChange::Evicted(eviction));
     }
+
+    /// Why its latest publisher was evicted, if it was. The caller holds a lock of `log`.
+    pub(super) fn latest_eviction(&self) -> Option<Eviction> {
+        let (ticket, eviction) = (*self.eviction.lock())?;
+        (self.owner.load(Ordering::Relaxed) == ticket + 1).then_some(eviction)
+    }
 }
 
 impl StreamRegistry {
@@ -67,6 +85,14 @@ impl StreamRegistry {
                 self.evict_ticket(&stream, stream.owner.load(Ordering::Relaxed), eviction);
             }
         }
+    }
+
+    /// The eviction that has ended a stream, or the stream of which it is a copy.
+    #[must_use]
+    pub fn ending_eviction(&self, name: &StreamName) -> Option<Eviction> {
+        let stream = self.shared.streams.read().get(name).cloned()?;
+        let log = stream.log.read();
+        stream.latest_eviction().filter(|_| log.has_ended())
     }
 
     /// Whether this node knows of a publisher of a stream or of its inputs, on any node.

@@ -92,6 +92,7 @@ impl StreamRegistry {
             let log = stream.log.read();
             match (log.is_live(), log.has_ended()) {
                 (true, _) => Link::Connected,
+                (false, true) if stream.latest_eviction().is_some() => Link::Evicted,
                 (false, true) => Link::Stopped,
                 (false, false) => Link::Absent,
             }
@@ -276,7 +277,7 @@ mod tests {
 
     use crate::{
         StreamRegistry,
-        registry::{Config, Publisher},
+        registry::{Config, Eviction, Publisher},
     };
 
     fn frame(keyframe: bool) -> Unit {
@@ -325,6 +326,22 @@ mod tests {
 
         publisher.end();
         assert_eq!(registry.link_of(&show), Link::Stopped);
+    }
+
+    #[tokio::test]
+    async fn an_input_says_why_it_has_ended_until_its_next_encoder_comes() {
+        let registry = StreamRegistry::new(Config::default());
+        let primary = Input::Primary.of_stream("show");
+        let state = || (registry.link_of(&primary), registry.ending_eviction(&primary));
+        set_failover(&registry);
+
+        let mut limited = encoder(&registry, Input::Primary).await;
+        limited.ends_at = Some(proto::time::Instant(0));
+        assert!(!limited.push(frame(true)));
+        assert_eq!(state(), (Link::Evicted, Some(Eviction::LifetimeOver)));
+
+        encoder(&registry, Input::Primary).await.end();
+        assert_eq!(state(), (Link::Stopped, None));
     }
 
     #[tokio::test]

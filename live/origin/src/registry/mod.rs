@@ -5,30 +5,37 @@
 //! affects no other: it skips the media it missed.
 //!
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
+//! `drop_report` frames that outputs leave out;
 //! `access` signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one
 //! publisher in the cluster; `admission` the back end's approval, which `hls_answers` remembers;
 //! `bans`; `failover` inputs and switchers; `eviction` and `seats` disconnecting publishers and
 //! viewers; `events` what publishers do; `audience` viewers by protocol, of all nodes;
-//! `legacy_audio` G.711, MP3 and MP2 to AAC; `edges` what edges get, and `edge_audiences` their
-//! viewers.
+//! `legacy_audio` and `aac_rendition` audio to AAC; `edges` what edges get, and `edge_audiences`
+//! their viewers; `viewer_list` and `hls_viewers` who watches and who has left; `health` how a
+//! publisher does.
 
+mod aac_rendition;
 mod access;
 mod admission;
 mod audience;
 mod bans;
 mod claims;
+mod drop_report;
 mod edge_audiences;
 mod edges;
 mod events;
 mod eviction;
 mod failover;
+mod health;
 mod hls_answers;
+mod hls_viewers;
 mod legacy_audio;
 mod publisher;
 mod remote_streams;
 mod seats;
 mod stream;
 mod viewer;
+mod viewer_list;
 
 use std::{
     collections::BTreeMap,
@@ -45,27 +52,32 @@ use live_core::{
     gop_cache::GopCache,
     hls::ViewerEstimate,
     media::{AudioCodec, VideoCodec},
+    name_rules::ApplicationRule,
     url_signing::{AccessDenied, StreamAccess, is_name},
 };
 use parking_lot::{Mutex, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::{broadcast, watch};
 
+pub(crate) use self::drop_report::DropReport;
 pub use self::{
     access::KeySource,
     admission::{BackEnd, Grant, Verdict},
     audience::{AudienceSample, ViewerCounts},
     bans::{Banned, ViewerId},
     claims::{Claim, RemotePublishers},
+    drop_report::Output,
     edge_audiences::EdgeAudience,
     edges::Moderation,
     events::{PublisherChange, PublisherEvent, PublisherEvents, PublisherSource, PublisherStatus},
     eviction::Eviction,
+    health::PublisherHealth,
     legacy_audio::AAC_TRANSCODERS_MAX,
     publisher::Publisher,
     remote_streams::RemotePull,
     stream::{FaultStage, StreamFault},
     viewer::{FrameReader, Viewer},
+    viewer_list::{Departure, LeaveReason, ListedViewer, ViewerInquiry},
 };
 use self::{
     admission::Admission,
@@ -89,6 +101,8 @@ const SWEEP_GAP_MIN: Duration = Duration::from_millis(250);
 pub struct Config {
     /// Access rules for push and play.
     pub access: StreamAccess,
+    /// The applications beside `live`.
+    pub applications: Vec<ApplicationRule>,
     /// How much of a stream is written to viewers at once: half of it is added to their latency.
     pub flush_every: Duration,
     /// Most streams, copies and those with a reserved name included.
@@ -103,7 +117,7 @@ pub struct Config {
     pub hls_viewer_timeout: Duration,
     /// Turns an encoder's stream key into the form that [`StreamRegistry::set_keys`] is given.
     pub key_digest: fn(&str) -> String,
-    /// What transcodes G.711, MP3 and MP2.
+    /// What transcodes G.711, MP3, MP2 and Opus.
     pub aac_transcoders: TranscoderPool,
 }
 
@@ -112,6 +126,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             access: StreamAccess::default(),
+            applications: Vec::new(),
             flush_every: Duration::from_millis(100),
             streams_max: 10_000,
             viewers_max: 20_000,
@@ -222,7 +237,7 @@ impl StreamRegistry {
     pub fn new(mut config: Config) -> Self {
         let remote = RwLock::new(RemoteStreams::new(config.streams_max));
         let shared = RegistryInner {
-            admission: Admission::new(&config.access),
+            admission: Admission::new(&config.access, std::mem::take(&mut config.applications)),
             access: RwLock::new(Arc::new(std::mem::take(&mut config.access))),
             is_cut_off: AtomicBool::new(config.is_edge),
             config,
@@ -247,7 +262,7 @@ impl StreamRegistry {
         Self { shared: Arc::new(shared) }
     }
 
-    /// Changes on every publish and unpublish.
+    /// Changes on every publish and unpublish, and when a publisher names its source.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.shared.changes.subscribe()
@@ -473,6 +488,13 @@ impl StreamRegistry {
     #[must_use]
     pub fn info(&self, name: &StreamName) -> Option<StreamInfo> {
         self.shared.streams.read().get(name).map(|stream| stream.info(self.shared.clock.now()))
+    }
+
+    /// Width and height of a stream's video as it is shown, in square pixels.
+    #[must_use]
+    pub fn display_size(&self, name: &StreamName) -> Option<(u32, u32)> {
+        let stream = self.shared.streams.read().get(name).cloned()?;
+        stream.log.read().configs().0.map(|video| video.display_size())
     }
 
     /// Every stream, by name, without the inputs of failovers.

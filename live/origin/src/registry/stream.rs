@@ -3,18 +3,19 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
 };
 
-use live_core::{failover::Input, gop_cache::GopCache, hls::ViewerEstimate};
+use live_core::{failover::Input, gop_cache::GopCache, hls::ViewerEstimate, srt::SrtHealth};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::watch;
 
 use super::{
-    Claim, Eviction, StreamInfo,
+    Claim, Eviction, Output, StreamInfo,
+    aac_rendition::AacRendition,
     audience::AudienceMeter,
     events::{EventQueue, PublisherChange, PublisherLog},
 };
@@ -33,6 +34,10 @@ pub enum FaultStage {
     Recording,
     /// Its video for WebRTC viewers.
     Whep,
+    /// Frames that an output leaves out, although it works.
+    Dropping(Output),
+    /// Its Opus, for players and platforms that know only AAC.
+    Aac,
 }
 
 impl FaultStage {
@@ -44,6 +49,8 @@ impl FaultStage {
             Self::Hls => "hls",
             Self::Recording => "recording",
             Self::Whep => "whep",
+            Self::Dropping(output) => output.name(),
+            Self::Aac => "aac",
         }
     }
 }
@@ -81,6 +88,10 @@ pub(super) struct Stream {
     pub(super) hls_viewers: Mutex<ViewerEstimate>,
     /// Its viewers by protocol, and their bytes.
     pub(super) audience: AudienceMeter,
+    /// Held by the readers that need it.
+    pub(super) aac_rendition: Mutex<Weak<AacRendition>>,
+    /// The connection of its publisher, if that uses SRT.
+    pub(super) srt_health: Mutex<Option<SrtHealth>>,
     /// Reports what its publishers do.
     pub(super) events: PublisherLog,
     /// Human-readable faults of the latest publisher's stream, by stage.
@@ -108,6 +119,8 @@ impl Stream {
             edges: AtomicUsize::new(0),
             hls_viewers: Mutex::new(hls_viewers),
             audience: AudienceMeter::default(),
+            srt_health: Mutex::new(None),
+            aac_rendition: Mutex::default(),
             faults: Mutex::default(),
         }
     }
@@ -132,6 +145,7 @@ impl Stream {
         self.is_copy.store(is_copy, Ordering::Relaxed);
         self.renew_claim();
         self.faults().clear();
+        *self.srt_health.lock() = None;
         self.owner.fetch_add(1, Ordering::Relaxed) + 1
     }
 

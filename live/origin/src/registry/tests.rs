@@ -142,6 +142,7 @@ async fn doors_ask_the_gate() {
     let visit = AccessRequest {
         action: Action::Push,
         protocol: Protocol::Rtmp,
+        app: None,
         stream: "show",
         query: "",
         referer: None,
@@ -174,6 +175,7 @@ async fn a_key_stands_for_a_name_until_it_is_taken_back() {
             .publish(&AccessRequest {
                 action,
                 protocol: Protocol::Rtmp,
+                app: None,
                 stream,
                 query,
                 referer: None,
@@ -215,6 +217,7 @@ fn a_name_is_owned_by_its_push_signature_or_where_all_is_open() {
             registry.may_own(&AccessRequest {
                 action,
                 protocol: Protocol::Rtmp,
+                app: None,
                 stream: "show",
                 query,
                 referer: None,

@@ -2,18 +2,23 @@
 
 use std::{
     fmt,
+    ops::Range,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
 use live_core::{
-    gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, Read, UnitReader},
+    dropped::{DropCause, Dropped},
+    gop_cache::{BROKEN_FOR_MAX, Chunk, Cursor, NewUnits, PlayerAudio, Read, UnitReader},
     url_signing::Protocol,
 };
 use proto::id::StreamName;
 use tokio::{sync::watch, time::timeout};
 
-use super::{StreamRegistry, audience::CountedViewer, seats::Seat, stream::Stream};
+use super::{
+    StreamRegistry, aac_rendition::AacRendition, audience::CountedViewer, seats::Seat,
+    stream::Stream,
+};
 
 /// What a stream is read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +47,13 @@ pub struct Viewer {
     cursor: Cursor,
     news: watch::Receiver<u64>,
     skips: u64,
+    /// The number of the frame that should come next, and those that did not.
+    next_frame: Option<u64>,
+    dropped: Dropped,
     behind: Duration,
+    /// Whether it needs AAC in place of Opus, and that rendition once there was Opus.
+    needs_aac: bool,
+    aac_rendition: Option<Arc<AacRendition>>,
     purpose: ReaderKind,
     /// Set for an external client, which can be disconnected.
     seat: Option<Seat>,
@@ -60,7 +71,11 @@ impl Viewer {
             cursor,
             news,
             skips: 0,
+            next_frame: None,
+            dropped: Dropped::default(),
             behind,
+            needs_aac: false,
+            aac_rendition: None,
             purpose,
             seat: None,
             _counted: None,
@@ -68,6 +83,7 @@ impl Viewer {
     }
 
     pub(super) fn with_seat(mut self, seat: Seat, protocol: Protocol) -> Self {
+        seat.begin_watching();
         self.seat = Some(seat);
         self._counted = Some(CountedViewer::new(Arc::clone(&self.stream), protocol));
         self
@@ -100,6 +116,13 @@ impl Viewer {
     pub const fn from_its_beginning(mut self) -> Self {
         self.cursor = Cursor::ALL;
         self
+    }
+
+    /// Says which audio its player supports, and returns that which the chunks will have for it.
+    pub(crate) fn ask_for(&mut self, supported: PlayerAudio) -> PlayerAudio {
+        self.needs_aac = supported != PlayerAudio::Any;
+        let can_transcode = self.registry.shared.config.aac_transcoders.has_program();
+        if self.needs_aac && can_transcode { PlayerAudio::Transcoded } else { supported }
     }
 
     /// Waits for the next piece; `None`: the stream has ended. A viewer that was too late gets the
@@ -144,11 +167,41 @@ impl Viewer {
             self.behind = log.since(chunk);
         }
         drop(log);
+        if let Read::Chunk { chunk, .. } = &found
+            && self.needs_aac
+            && self.aac_rendition.is_none()
+            && chunk.has_opus()
+        {
+            self.aac_rendition = Some(AacRendition::of(&self.registry, &self.stream));
+        }
         if let Read::Chunk { skipped: true, .. } = found {
             self.skips += 1;
             metrics::counter!("stoa_live_viewer_skips_total").increment(1);
         }
+        if let Read::Chunk { chunk, .. } = &found {
+            self.count_missed(chunk.frames());
+        }
         (found, is_live)
+    }
+
+    fn count_missed(&mut self, frames: &Range<u64>) {
+        // Configurations alone have no place among the frames.
+        if frames.is_empty() {
+            return;
+        }
+        let expected = self.next_frame.replace(frames.end).unwrap_or(frames.start);
+        let missed = frames.start.saturating_sub(expected);
+        self.dropped.merge(Dropped { frames: missed, cause: Some(DropCause::Behind) });
+        if missed > 0 && self.purpose == ReaderKind::Watch {
+            // A slow viewer is no fault of the stream.
+            metrics::counter!("stoa_live_frames_dropped_total", "output" => "viewer")
+                .increment(missed);
+        }
+    }
+
+    /// The frames that it has skipped since the last call.
+    pub(crate) fn take_dropped(&mut self) -> Dropped {
+        std::mem::take(&mut self.dropped)
     }
 
     /// Whether the stream comes from another node at present.

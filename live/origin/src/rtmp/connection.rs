@@ -14,7 +14,7 @@ use live_core::{
     gop_cache::{Chunk, PlayerAudio},
     media::{Demuxed, Unit},
     rtmp::{self, Event, Request, RtmpError, Server},
-    url_signing::{AccessDenied, AccessRequest, Action},
+    url_signing::{AccessDenied, AccessRequest, Action, other_app},
 };
 use socket2::SockRef;
 use tokio::{
@@ -41,8 +41,6 @@ const WAITING_BYTES_MAX: u32 = 256 * 1024;
 /// Bytes read at once from a publisher, and from other peers.
 const READ_BYTES: usize = 64 * 1024;
 const READ_BYTES_FEW: usize = 4 * 1024;
-/// The only application: streams are at `rtmp://HOST/live/STREAM`.
-const APP: &str = "live";
 
 /// Why a connection ends before its time.
 #[derive(Debug, thiserror::Error)]
@@ -103,7 +101,7 @@ impl<T: Transport> Connection<T> {
                 timeout(REQUEST_TIMEOUT, self.next_event()).await.map_err(|_| Fault::Slow)??;
             match event {
                 Event::Publish(request) => {
-                    let visit = self.access_request(&request, Action::Push, address).await?;
+                    let visit = Self::access_request(&request, Action::Push, address);
                     match registry.publish(&visit).await {
                         Ok(publisher) => self.publish(publisher, address).await?,
                         Err(refused @ StreamError::Denied(AccessDenied::Name)) => {
@@ -115,7 +113,7 @@ impl<T: Transport> Connection<T> {
                     }
                 }
                 Event::Play(request) => {
-                    let visit = self.access_request(&request, Action::Play, address).await?;
+                    let visit = Self::access_request(&request, Action::Play, address);
                     match registry.watch(&visit).await {
                         Ok(viewer) => self.play(viewer, request.audio).await?,
                         Err(refused) => return self.refuse(&refused.to_string()).await,
@@ -127,26 +125,16 @@ impl<T: Transport> Connection<T> {
     }
 
     /// The input of the access check.
-    async fn access_request<'a>(
-        &mut self,
-        request: &'a Request,
-        action: Action,
-        address: IpAddr,
-    ) -> Result<AccessRequest<'a>, Fault> {
-        if request.app != APP {
-            if action == Action::Push {
-                tracing::info!(%address, app = request.app, "push refused: its application is not live");
-            }
-            self.refuse("streams are at rtmp://HOST/live/STREAM").await?;
-        }
-        Ok(AccessRequest {
+    fn access_request(request: &Request, action: Action, address: IpAddr) -> AccessRequest<'_> {
+        AccessRequest {
             action,
             protocol: T::PROTOCOL,
+            app: other_app(&request.app),
             stream: &request.stream,
             query: &request.query,
             referer: request.page_url.as_deref(),
             address: Some(address),
-        })
+        }
     }
 
     /// Passes on what comes until it ends.
@@ -210,6 +198,7 @@ impl<T: Transport> Connection<T> {
 
     /// Sends the stream until it ends or the player goes.
     async fn play(&mut self, mut viewer: Viewer, audio: PlayerAudio) -> Result<(), Fault> {
+        let audio = viewer.ask_for(audio);
         self.server.accept();
         self.buffer = Vec::new();
         // Without it the kernel keeps more for slow players; nothing else changes.
@@ -311,12 +300,11 @@ impl<T: Transport> Connection<T> {
 /// The metadata that a player gets before the first chunk.
 fn metadata(first: &Chunk, audio_part: PlayerAudio) -> bytes::Bytes {
     let (mut video, mut audio) = (None, None);
-    for unit in first.units() {
+    let units = first.units_for(audio_part);
+    for unit in units.iter() {
         match unit {
             Unit::Video(config) => video = Some(&**config),
-            Unit::Audio(config) => {
-                audio = Some(&**config).filter(|config| audio_part.has(config.codec));
-            }
+            Unit::Audio(config) => audio = Some(&**config),
             Unit::Frame(_) | Unit::Data(_) => break,
         }
     }

@@ -3,8 +3,8 @@
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use live_core::{
-    srt::{CloseReason, ConnectRequest, Connection, Event, Rejection, Statistics, Terms},
-    url_signing::{AccessDenied, AccessRequest, Action, Protocol},
+    srt::{CloseReason, ConnectRequest, Connection, Event, Rejection, SrtMeter, Statistics, Terms},
+    url_signing::{AccessDenied, AccessRequest, Action, Protocol, other_app},
 };
 use proto::time::Instant;
 use tokio::{
@@ -33,6 +33,8 @@ const GIVEN_UP_AFTER: Duration = Duration::from_millis(1_500);
 enum Fault {
     #[error("the caller timed out")]
     TimedOut,
+    #[error("the caller gave up, because no answer reached it")]
+    GivenUp,
     #[error("timed out waiting for audio or video")]
     Silent,
     #[error(transparent)]
@@ -46,6 +48,7 @@ struct Caller {
     connection: Connection,
     datagrams: mpsc::Receiver<Vec<u8>>,
     media_arrived: Instant,
+    meter: SrtMeter,
 }
 
 /// Serves a caller to its end.
@@ -59,8 +62,10 @@ pub(super) async fn serve(
         Ok((terms, publisher)) => {
             metrics::counter!("stoa_srt_connections_total").increment(1);
             let now = context.clock.now();
+            let meter = SrtMeter::new(now, terms.latency);
             let connection = Connection::accept(now, terms);
-            let mut caller = Caller { context, path, connection, datagrams, media_arrived: now };
+            let mut caller =
+                Caller { context, path, connection, datagrams, media_arrived: now, meter };
             caller.publish(publisher).await;
             let _always_elapses = timeout(LINGER, caller.repeat_shutdown()).await;
         }
@@ -118,6 +123,7 @@ async fn admit(
     let access_request = AccessRequest {
         action: Action::Push,
         protocol: Protocol::Srt,
+        app: other_app(&terms.stream_id.app),
         stream: &terms.stream_id.stream,
         query: &terms.stream_id.query,
         referer: None,
@@ -147,7 +153,7 @@ async fn negotiate(
 
 fn rejection_for(refusal: StreamError) -> Rejection {
     match refusal {
-        StreamError::Denied(AccessDenied::Name) => Rejection::StreamId,
+        StreamError::Denied(AccessDenied::Name | AccessDenied::Application) => Rejection::StreamId,
         StreamError::Denied(
             AccessDenied::Unsigned | AccessDenied::Forged | AccessDenied::Expired,
         ) => Rejection::Unauthorized,
@@ -178,16 +184,26 @@ impl Caller {
             self.connection.handle_timeout(now);
             let closed = self.deliver(now, publisher)?;
             self.flush();
-            count(self.connection.take_statistics());
+            self.measure(now, publisher.publisher());
 
             match closed {
                 Some(CloseReason::Shutdown) => return Ok(()),
+                Some(CloseReason::GivenUp) => return Err(Fault::GivenUp),
                 Some(CloseReason::TimedOut) => return Err(Fault::TimedOut),
                 None if now.since(self.media_arrived) >= SILENT_FOR_MAX => {
                     return Err(Fault::Silent);
                 }
                 None => self.read_until_timeout(now).await,
             }
+        }
+    }
+
+    fn measure(&mut self, now: Instant, publisher: &Publisher) {
+        let statistics = self.connection.take_statistics();
+        count(statistics);
+        self.meter.add(statistics);
+        if let Some(health) = self.meter.poll(now, self.connection.round_trip()) {
+            publisher.set_srt_health(health);
         }
     }
 

@@ -13,29 +13,28 @@ use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
-    store::View,
+    level::Level,
     time::LogTime,
 };
 use state_machine::stream_bans::{self, Command, StreamBans};
 pub use state_machine::stream_bans::{Ban, Target};
 use tokio::time::timeout;
 
-pub(crate) use self::follower::start;
-pub use self::rest::endpoints;
+pub(crate) use self::{follower::start, rest::endpoints};
+use crate::withholding::REVIEW_REASON;
+pub use crate::withholding::review_block;
 
 /// How long a ban lasts that names no end, as at Tencent.
 const BAN_USUAL: Duration = Duration::from_secs(7 * 86_400);
 /// How long a caller waits for the log.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-/// What the reason of a ban begins with that a review has made.
-const REVIEW_REASON: &str = "review: ";
-
-/// What a review has found, if the stream is banned for that.
-#[must_use]
-pub fn review_block(rows: &dyn View, stream: StreamName) -> Option<String> {
-    let ban = stream_bans::find(rows, &Target::stream(stream))?;
-    ban.reason.strip_prefix(REVIEW_REASON).map(String::from)
+/// What a request says of a ban.
+struct BanTerms {
+    /// A time of the wall clock.
+    until: Option<LogTime>,
+    reason: Option<String>,
+    covers_recordings: Option<bool>,
 }
 
 /// Disconnects and bans for callers whose rights were checked. Cheap to clone.
@@ -80,38 +79,40 @@ impl StreamControl {
         until: Option<LogTime>,
         reason: String,
     ) -> Result<Ban, NodeError> {
+        let command = Command::Ban { target, until: self.end_of_ban(until)?, reason };
+        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
+    /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already.
+    async fn ban_or_amend(&self, target: Target, terms: BanTerms) -> Result<Ban, NodeError> {
+        let present = self.find(target.clone()).await?;
+        let present = present.filter(|ban| ban.until > self.log.log_time());
+        let until = match (terms.until, &present) {
+            // The stored end is in log time already.
+            (None, Some(present)) => present.until,
+            (until, _) => self.end_of_ban(until)?,
+        };
+        let reason = terms.reason.or_else(|| Some(present?.reason)).unwrap_or_default();
+
+        // Below the level no ban covers recordings, so there is nothing to switch off.
+        let has_level = self.log.level() >= Level::RELEASE_0_4;
+        let command = match terms.covers_recordings.filter(|covers| *covers || has_level) {
+            Some(covers_recordings) => {
+                Command::BanStream { stream: target.stream, until, reason, covers_recordings }
+            }
+            None => Command::Ban { target, until, reason },
+        };
+        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+    }
+
+    /// The log time of a time of the wall clock, or of the usual end.
+    fn end_of_ban(&self, until: Option<LogTime>) -> Result<LogTime, NodeError> {
         let until = until.unwrap_or_else(|| self.log.now() + BAN_USUAL);
         if until <= self.log.now() {
             let message = "until: the time has passed; it counts milliseconds since 1970";
             return Err(NodeError::new(ErrorCode::MalformedRequest, message));
         }
-
-        let command = Command::Ban { target, until: self.log.log_time_at(until), reason };
-        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
-    }
-
-    /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already.
-    ///
-    /// # Errors
-    /// As [`Self::ban`].
-    pub async fn ban_or_amend(
-        &self,
-        target: Target,
-        until: Option<LogTime>,
-        reason: Option<String>,
-    ) -> Result<Ban, NodeError> {
-        let present = self.find(target.clone()).await?;
-        let Some(present) = present.filter(|ban| ban.until > self.log.log_time()) else {
-            return self.ban(target, until, reason.unwrap_or_default()).await;
-        };
-
-        let reason = reason.unwrap_or(present.reason);
-        if until.is_some() {
-            return self.ban(target, until, reason).await;
-        }
-        // The stored end is in log time already.
-        let command = Command::Ban { target, until: present.until, reason };
-        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+        Ok(self.log.log_time_at(until))
     }
 
     /// Bans a stream for seven days, for what a review has found.

@@ -1,25 +1,31 @@
 //! The endpoints that disconnect and ban. They need `roomRecord` for all rooms, like pulls.
 
-use std::net::IpAddr;
-
 use axum::{
     Json,
     extract::{FromRequest, Request, State},
     http::StatusCode,
 };
-use live_core::url_signing::Network;
-use live_origin::StreamRegistry;
+use live_origin::{StreamRegistry, registry::ViewerInquiry};
 use platform_http::{
     ApiState, Error,
     rest::{Endpoints, Operation, PathParameters, admit, object, pairs},
 };
-use proto::{id::StreamName, time::LogTime};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    store::View,
+    time::LogTime,
+};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use state_machine::stream_bans::{self, Ban, Command, Target, Viewer};
 
-use super::StreamControl;
-use crate::request::check_stream_name;
+use super::{BanTerms, StreamControl};
+use crate::{
+    inspection::{Inspector, parse_viewer_id},
+    request::{check_stream_name, subscriber, unknown},
+    withholding::withholds_recordings,
+};
 
 const PUBLISHER: &str = "/v1/streams/{stream}/publisher";
 const STREAM_BAN: &str = "/v1/streams/{stream}/ban";
@@ -37,13 +43,17 @@ const PAGE_MAX: usize = 1_000;
 const UNTIL_MAX: u64 = 253_402_300_799_999;
 
 /// The endpoints of one node.
-#[must_use]
-pub fn endpoints(api: &ApiState, registry: &StreamRegistry) -> Endpoints<()> {
+pub(crate) fn endpoints(
+    api: &ApiState,
+    registry: &StreamRegistry,
+    inspector: &Inspector,
+) -> Endpoints<()> {
     let action = |path, summary| Operation::new(("DELETE", path), None, "", summary);
     let put =
         |path, summary| Operation::new(("PUT", path), Some("StreamBanSpec"), "StreamBan", summary);
     let other = |route, summary| Operation::new(route, None, "StreamBan", summary);
     let of_viewers = |operation| Operation { query: VIEWER_QUERY, ..operation };
+    let disconnection = action(VIEWERS, "Disconnects some viewers, or all.");
     let summary = "Lists the bans of streams and viewers.";
     let listing = Operation::new(("GET", BANS), None, "StreamBanList", summary);
 
@@ -52,7 +62,10 @@ pub fn endpoints(api: &ApiState, registry: &StreamRegistry) -> Endpoints<()> {
         .route(put(STREAM_BAN, "Ends a stream, and refuses its publishers."), ban::<false>)
         .route(other(("GET", STREAM_BAN), "Reads a stream's ban."), show::<false>)
         .route(other(("DELETE", STREAM_BAN), "Lifts a stream's ban."), lift::<false>)
-        .route(of_viewers(action(VIEWERS, "Disconnects some viewers, or all.")), disconnect_viewers)
+        .route(
+            Operation { query: &["viewer", "address", "id"], ..disconnection },
+            disconnect_viewers,
+        )
         .route(of_viewers(put(VIEWER_BAN, "Disconnects a viewer, and refuses it.")), ban::<true>)
         .route(of_viewers(other(("GET", VIEWER_BAN), "Reads a viewer's ban.")), show::<true>)
         .route(of_viewers(other(("DELETE", VIEWER_BAN), "Lifts a viewer's ban.")), lift::<true>)
@@ -61,6 +74,7 @@ pub fn endpoints(api: &ApiState, registry: &StreamRegistry) -> Endpoints<()> {
         .with_state(ControlApi {
             api: api.clone(),
             control: StreamControl::new(&api.log, registry),
+            inspector: inspector.clone(),
         })
 }
 
@@ -68,6 +82,7 @@ pub fn endpoints(api: &ApiState, registry: &StreamRegistry) -> Endpoints<()> {
 struct ControlApi {
     api: ApiState,
     control: StreamControl,
+    inspector: Inspector,
 }
 
 /// The request of a back end that manages all streams.
@@ -88,6 +103,8 @@ struct StreamBan {
     reason: String,
     created_at: u64,
     until: u64,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    covers_recordings: bool,
 }
 
 #[derive(Serialize)]
@@ -108,12 +125,22 @@ async fn disconnect_publisher(
 }
 
 async fn disconnect_viewers(
-    State(ControlApi { control, .. }): State<ControlApi>,
+    State(ControlApi { control, inspector, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
     request: ControlRequest,
 ) -> Result<StatusCode, Error> {
     request.check_body_is_empty()?;
     check_stream_name(stream.as_str())?;
+
+    if let Some(id) = request.parameter("id") {
+        if request.query.len() > 1 {
+            return Err(Error::Malformed("the query may have one viewer, one address or one id"));
+        }
+        let id =
+            parse_viewer_id(id).ok_or_else(|| Error::field("id", "is not that of a viewer"))?;
+        disconnect_one(&inspector, stream, id).await?;
+        return Ok(StatusCode::NO_CONTENT);
+    }
 
     let command = match request.viewer()? {
         None => Command::DisconnectAudience(stream),
@@ -123,23 +150,47 @@ async fn disconnect_viewers(
     Ok(StatusCode::NO_CONTENT)
 }
 
+/// One connection is at one server, so it needs no entry in the log.
+async fn disconnect_one(
+    inspector: &Inspector,
+    stream: StreamName,
+    id: u64,
+) -> Result<(), NodeError> {
+    let answers = inspector.inquire(&ViewerInquiry::Disconnect { stream, id }).await;
+    let mut answers = answers.iter().map(|(_, answer)| answer.as_ref());
+
+    if answers.clone().flatten().any(|answer| !answer.viewers.is_empty()) {
+        Ok(())
+    } else if answers.all(|answer| answer.is_some_and(|answer| answer.is_complete)) {
+        Err(NodeError::new(ErrorCode::NotFound, "the stream has no such viewer"))
+    } else {
+        let message = "a node or an edge that may have the viewer does not answer";
+        Err(NodeError::new(ErrorCode::OutcomeUnknown, message))
+    }
+}
+
 async fn ban<const IS_FOR_VIEWER: bool>(
-    State(ControlApi { control, .. }): State<ControlApi>,
+    State(ControlApi { api, control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
     request: ControlRequest,
 ) -> Result<Json<StreamBan>, Error> {
     let target = request.target(stream, IS_FOR_VIEWER)?;
-    let (until, reason) = request.terms()?;
-    Ok(Json(control.ban_or_amend(target, until, reason).await?.into()))
+    let terms = request.terms()?;
+    if IS_FOR_VIEWER && terms.covers_recordings.is_some() {
+        return Err(Error::field("coversRecordings", "a viewer's ban always does"));
+    }
+    let ban = control.ban_or_amend(target, terms).await?;
+    Ok(Json(api.log.read(move |rows| StreamBan::read(rows, ban)).await?))
 }
 
 async fn show<const IS_FOR_VIEWER: bool>(
-    State(ControlApi { control, .. }): State<ControlApi>,
+    State(ControlApi { api, control, .. }): State<ControlApi>,
     PathParameters(stream): PathParameters<StreamName>,
     request: ControlRequest,
 ) -> Result<Json<StreamBan>, Error> {
     let ban = control.find(request.target(stream, IS_FOR_VIEWER)?).await?;
-    Ok(Json(ban.ok_or_else(stream_bans::not_banned)?.into()))
+    let ban = ban.ok_or_else(stream_bans::not_banned)?;
+    Ok(Json(api.log.read(move |rows| StreamBan::read(rows, ban)).await?))
 }
 
 async fn lift<const IS_FOR_VIEWER: bool>(
@@ -164,12 +215,13 @@ async fn list(
     let limit = limit.ok_or_else(|| Error::field("limit", format!("must be 1 to {PAGE_MAX}")))?;
 
     api.log.linearizable().await?;
-    let page = api.log.read(move |rows| stream_bans::page(rows, stream.as_ref(), &from, limit + 1));
-    let page = page.await?;
-
-    let next = page.get(limit).map(|ban| encode_cursor(&ban.target.key()));
-    let bans = page.into_iter().take(limit).map(StreamBan::from).collect();
-    Ok(Json(StreamBanList { bans, next }))
+    let list = api.log.read(move |rows| {
+        let page = stream_bans::page(rows, stream.as_ref(), &from, limit + 1);
+        let next = page.get(limit).map(|ban| encode_cursor(&ban.target.key()));
+        let bans = page.into_iter().take(limit).map(|ban| StreamBan::read(rows, ban)).collect();
+        StreamBanList { bans, next }
+    });
+    Ok(Json(list.await?))
 }
 
 impl FromRequest<ControlApi> for ControlRequest {
@@ -226,13 +278,13 @@ impl ControlRequest {
         }
     }
 
-    /// The end and the reason of a ban.
-    fn terms(self) -> Result<(Option<LogTime>, Option<String>), Error> {
+    fn terms(self) -> Result<BanTerms, Error> {
         let mut until = None;
         let mut reason = None;
+        let mut covers_recordings = None;
         for (name, value) in self.fields {
             match (name.as_str(), value) {
-                ("until" | "reason", Value::Null) => {}
+                ("until" | "reason" | "coversRecordings", Value::Null) => {}
                 ("until", value) => {
                     let ms = value.as_u64().or_else(|| value.as_str()?.parse().ok());
                     let wrong = || Error::field("until", "must be milliseconds since 1970");
@@ -240,10 +292,26 @@ impl ControlRequest {
                 }
                 ("reason", Value::String(text)) => reason = Some(text),
                 ("reason", _) => return Err(Error::field("reason", "must be a text")),
-                _ => return Err(unknown(&name, "there is no such field beside until and reason")),
+                ("coversRecordings", Value::Bool(covers)) => covers_recordings = Some(covers),
+                ("coversRecordings", _) => {
+                    return Err(Error::field(&name, "must be true or false"));
+                }
+                _ => {
+                    let cause = "there is no such field beside until, reason and coversRecordings";
+                    return Err(unknown(&name, cause));
+                }
             }
         }
-        Ok((until, reason))
+        Ok(BanTerms { until, reason, covers_recordings })
+    }
+}
+
+impl StreamBan {
+    /// A ban that is in force.
+    fn read(rows: &dyn View, ban: Ban) -> Self {
+        let Target { stream, viewer } = &ban.target;
+        let covers_recordings = viewer.is_none() && withholds_recordings(rows, stream.clone());
+        Self { covers_recordings, ..Self::from(ban) }
     }
 }
 
@@ -254,21 +322,16 @@ impl From<Ban> for StreamBan {
             Some(Viewer::Address(address)) => (None, Some(address)),
             None => (None, None),
         };
-        let stream = target.stream;
-        Self { stream, viewer, address, reason, created_at: created_at.0, until: until.0 }
+        Self {
+            stream: target.stream,
+            viewer,
+            address,
+            reason,
+            created_at: created_at.0,
+            until: until.0,
+            covers_recordings: false,
+        }
     }
-}
-
-/// The subscriber that has an address. An IPv6 one may also be written as its network, as bans
-/// show it.
-fn subscriber(text: &str) -> Result<Network, Error> {
-    let network = text.strip_suffix("/64").filter(|address| address.contains(':'));
-    let address = network.unwrap_or(text).parse::<IpAddr>();
-    address.map(Network::of_subscriber).map_err(|_| Error::field("address", "is no IP address"))
-}
-
-fn unknown(name: &str, cause: &str) -> Error {
-    Error::field(&name.chars().take(64).collect::<String>(), cause)
 }
 
 fn encode_cursor(key: &[u8]) -> String {
@@ -287,10 +350,15 @@ fn schemas() -> Map<String, Value> {
     let text = |description: &str| json!({ "type": "string", "description": description });
     let time = |description: &str| json!({ "type": "integer", "description": description });
     let reason = text("A note of at most 2048 bytes, which clients do not see.");
+    let covers_recordings = json!({
+        "type": "boolean",
+        "description": "For a stream's ban: whether its viewers lose its recorded past too.",
+    });
 
     let spec = json!({
         "until": time("The end, in milliseconds since 1970. The default is in seven days."),
         "reason": reason,
+        "coversRecordings": covers_recordings,
     });
     let ban = json!({
         "stream": text("The stream's name."),
@@ -299,6 +367,7 @@ fn schemas() -> Map<String, Value> {
         "reason": reason,
         "createdAt": time("The beginning, in milliseconds since 1970."),
         "until": time("The end, in milliseconds since 1970."),
+        "coversRecordings": covers_recordings,
     });
     let list = json!({
         "bans": { "type": "array", "items": { "$ref": "#/components/schemas/StreamBan" } },

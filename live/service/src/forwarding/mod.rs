@@ -10,7 +10,11 @@ mod target;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use live_origin::{StreamRegistry, rtmp::Pusher};
 use parking_lot::Mutex;
@@ -19,7 +23,7 @@ use platform_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use proto::id::StreamName;
+use proto::{egress::Target, id::StreamName};
 use state_machine::{
     forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport},
     jobs::{JobId, JobKind as _, Jobs},
@@ -27,6 +31,7 @@ use state_machine::{
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use self::target::{PushStarter, TargetPush};
+use crate::automatic_outputs::Decision;
 
 /// How often pushes are looked at for a report, and interrupted streams for their end.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
@@ -37,23 +42,27 @@ pub(crate) fn start(
     registry: &StreamRegistry,
     pusher: Pusher,
     keys: &Keys,
-) -> Runner {
+    automatic: Decision,
+) -> (Runner, Arc<Forwarder>) {
     let forwarder = Arc::new(Forwarder {
         log: log.clone(),
         registry: registry.clone(),
         starter: PushStarter::new(pusher, keys.clone()),
+        automatic,
         pushes: Mutex::default(),
     });
     let runner = Runner::start(log, Arc::clone(&forwarder));
-    tokio::spawn(forwarder.follow(runner.clone()));
-    runner
+    tokio::spawn(Arc::clone(&forwarder).follow(runner.clone()));
+    (runner, forwarder)
 }
 
 /// This node's pushes.
-struct Forwarder {
+pub(crate) struct Forwarder {
     log: LogClient,
     registry: StreamRegistry,
     starter: PushStarter,
+    /// The targets that streams have without a request.
+    automatic: Decision,
     pushes: Mutex<BTreeMap<StreamName, Vec<TargetPush>>>,
 }
 
@@ -62,6 +71,7 @@ impl Forwarder {
     async fn follow(self: Arc<Self>, runner: Runner) {
         let mut updates = self.log.subscribe::<Jobs>();
         let mut changes = self.registry.changes();
+        let mut automatic = self.automatic.clone();
         let is_ours = |id: &JobId| id.kind == ForwardingJob::KIND;
 
         let mut has_interrupted = self.reconcile();
@@ -75,6 +85,7 @@ impl Forwarder {
                     runner.wake();
                     true
                 }
+                Ok(()) = automatic.changed() => true,
                 // An interrupted stream ends, or turns up at another node, without a notification.
                 () = sleep(LOOK_EVERY), if has_interrupted => true,
             };
@@ -94,15 +105,17 @@ impl Forwarder {
         let mut elsewhere = None;
         let mut has_interrupted = false;
 
-        for job in state.jobs.of_kind(ForwardingJob::KIND) {
-            let stream = StreamName::from(job.id.name.as_str());
+        let requested = state.jobs.of_kind(ForwardingJob::KIND);
+        let mut streams: BTreeSet<_> = self.automatic.borrow().keys().cloned().collect();
+        streams.extend(requested.map(|job| StreamName::from(job.id.name.as_str())));
+        for stream in streams {
             let is_published = self.registry.publisher_of(&stream).is_some();
             let mut kept = before.remove(&stream).unwrap_or_default();
             if !is_published && kept.is_empty() {
                 continue;
             }
 
-            let targets = job.spec::<ForwardingJob>().unwrap_or_default();
+            let targets = self.targets_of(&stream);
             kept.retain(|push| targets.iter().any(|wanted| push.leads_to(wanted)));
             if is_published {
                 self.add_missing(&stream, &targets, &mut kept);
@@ -120,15 +133,42 @@ impl Forwarder {
         has_interrupted
     }
 
+    /// The targets of a stream's job, and then its automatic ones that are not among those.
+    fn targets_of(&self, stream: &StreamName) -> Vec<StreamTarget> {
+        let id = JobId::of::<ForwardingJob>(stream.as_str());
+        let requested = self.log.state().jobs.get(&id).and_then(|job| job.spec::<ForwardingJob>());
+        let mut targets = requested.unwrap_or_default();
+
+        let automatic = self.automatic.borrow().get(stream).map(|it| it.targets.clone());
+        for target in automatic.into_iter().flatten().map(|url| Target { url }) {
+            let is_same =
+                |it: &StreamTarget| self.starter.open(&it.target).as_ref() == Some(&target);
+            if !targets.iter().any(is_same) {
+                targets.push(StreamTarget { target, label: String::new() });
+            }
+        }
+        targets
+    }
+
+    /// All targets of a stream that is published here: their URLs without keys, and their states.
+    pub(crate) fn describe(&self, stream: &StreamName) -> Vec<(String, TargetStatus)> {
+        let targets = self.targets_of(stream);
+        let statuses = self.statuses(stream, &targets).unwrap_or_default();
+        targets.iter().map(|it| it.target.masked()).zip(statuses).collect()
+    }
+
     fn add_missing(
         &self,
         stream: &StreamName,
         targets: &[StreamTarget],
         pushes: &mut Vec<TargetPush>,
     ) {
+        let now = self.log.log_time();
         for wanted in targets {
-            if !pushes.iter().any(|push| push.leads_to(wanted)) {
-                pushes.push(TargetPush::start(&self.starter, stream, wanted, self.log.log_time()));
+            match pushes.iter_mut().find(|push| push.leads_to(wanted)) {
+                // An automatic target has no report that would try it again.
+                Some(push) => _ = push.refresh(&self.starter, stream, now),
+                None => pushes.push(TargetPush::start(&self.starter, stream, wanted, now)),
             }
         }
     }

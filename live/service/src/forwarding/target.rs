@@ -39,7 +39,7 @@ struct RunningPush {
 
 /// One target of a stream that is published to this node.
 pub(super) struct TargetPush {
-    /// Sealed.
+    /// Sealed, unless it is an automatic one, which is never stored.
     target: Target,
     running: Result<RunningPush, StartFault>,
     status: TargetStatus,
@@ -50,9 +50,14 @@ impl PushStarter {
         Self { pusher, keys, slots: Arc::new(Semaphore::new(PUSHES_MAX)) }
     }
 
+    /// The URL of a stored target, with its stream key.
+    pub(super) fn open(&self, sealed: &Target) -> Option<Target> {
+        stream_keys::open_target(&self.keys, sealed)
+    }
+
     fn start(&self, stream: &StreamName, sealed: &Target) -> Result<RunningPush, StartFault> {
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| StartFault::Full)?;
-        let target = stream_keys::open_target(&self.keys, sealed).ok_or(StartFault::Locked)?;
+        let target = self.open(sealed).ok_or(StartFault::Locked)?;
         Ok(RunningPush { push: self.pusher.push(stream, &target.url)?, _slot: slot })
     }
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use live_core::name_rules::AutomaticOutputs;
 use live_origin::{Dialer, StreamRegistry, rtmp::Pusher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::LogClient;
@@ -10,9 +11,11 @@ use state_machine::{
     forwarding::{self, ForwardingJob, StreamTarget, TargetState},
     jobs::{self, JobId, Jobs, Policy},
 };
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, sync::watch};
 
+use super::Forwarder;
 use crate::{
+    automatic_outputs::OutputsByStream,
     egress::TargetGuard,
     testing::{memory_log, new_registry, send, until},
 };
@@ -22,10 +25,11 @@ fn keys(name: &str) -> Keys {
 }
 
 /// Starts forwarding under the API key `shop`. Private addresses are refused.
-fn start(log: &LogClient, registry: &StreamRegistry) {
+fn start(log: &LogClient, registry: &StreamRegistry, automatic: OutputsByStream) -> Arc<Forwarder> {
+    let (_, automatic) = watch::channel(automatic);
     let guard = Arc::new(TargetGuard::default());
     let pusher = Pusher::new(registry.clone(), Dialer::default(), guard);
-    super::start(log, registry, pusher, &keys("shop"));
+    super::start(log, registry, pusher, &keys("shop"), automatic).1
 }
 
 fn states(log: &LogClient) -> Option<Vec<TargetState>> {
@@ -41,7 +45,7 @@ fn has_failed(state: &TargetState, cause: &str) -> bool {
 async fn each_target_says_why_it_fails_while_its_stream_is_published() {
     let (_memory, log) = memory_log();
     let registry = new_registry();
-    start(&log, &registry);
+    start(&log, &registry, OutputsByStream::new());
 
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let plain = Target { url: format!("rtmp://{}/live/hush", listener.local_addr().unwrap()) };
@@ -64,4 +68,29 @@ async fn each_target_says_why_it_fails_while_its_stream_is_published() {
 
     encoder.abort();
     until("the report is withdrawn", || states(&log).is_none()).await;
+}
+
+#[tokio::test]
+async fn an_automatic_target_is_guarded_like_any_other_and_is_not_pushed_to_twice() {
+    let (_memory, log) = memory_log();
+    let registry = new_registry();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = |app: &str| format!("rtmp://{}/{app}/hush", listener.local_addr().unwrap());
+
+    let both = Target { url: url("both") };
+    let target = stream_keys::seal_target(&keys("shop"), "shop", &both).unwrap();
+    let targets = vec![StreamTarget { target, label: String::new() }];
+    let put = jobs::put::<ForwardingJob>("show", &targets, Policy::default());
+    log.submit::<Jobs>(&put).await.unwrap();
+    let outputs = AutomaticOutputs { record: false, targets: vec![url("both"), url("ruled")] };
+    let forwarder = start(&log, &registry, [("show".into(), outputs)].into());
+
+    let _encoder = send(&registry, "show");
+    let described = || forwarder.describe(&"show".into());
+    until("the automatic one has failed", || {
+        described().last().is_some_and(|(_, it)| has_failed(&it.state, "private_networks"))
+    })
+    .await;
+    let urls: Vec<_> = described().into_iter().map(|(url, _)| url).collect();
+    assert_eq!(urls, ["both", "ruled"].map(|app| url(app).replace("hush", "***")));
 }

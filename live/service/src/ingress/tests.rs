@@ -137,6 +137,7 @@ async fn a_key_lets_its_encoder_in_before_it_has_reached_the_registry() {
     let visit = |stream| AccessRequest {
         action: url_signing::Action::Push,
         protocol: Protocol::Rtmp,
+        app: None,
         stream,
         query: "",
         referer: None,

@@ -4,7 +4,13 @@
 //! its own node. The publisher thus excludes other writers, and the lease only tells the cluster
 //! where the job runs. No frame waits for a claim, and a node without a leader goes on recording.
 
-use std::{collections::BTreeMap, io, path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    path::Path,
+    sync::Arc,
+    time::Duration,
+};
 
 use futures_util::future::join_all;
 use live_origin::{
@@ -14,17 +20,25 @@ use live_origin::{
 use platform_http::Error;
 use platform_log::{
     LogClient,
-    jobs::{Attempt, AttemptEnd, JobQueue, Worker},
+    jobs::{Attempt, AttemptEnd, JobQueue, Runner, Worker},
 };
-use proto::{id::StreamName, recorded_file::RecordingSource};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+    recorded_file::RecordingSource,
+};
 use state_machine::jobs::{self, Job, JobKind, Jobs, Policy};
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{
+    automatic::{self, AutomaticRecordingJob},
     spec::RecordingSpec,
     thumbnails::{ThumbnailJob, Thumbnailer},
 };
-use crate::saved_jobs::{self, SavedJobs};
+use crate::{
+    automatic_outputs::Decision,
+    saved_jobs::{self, SavedJobs},
+};
 
 /// How long the request that ends a recording waits for its file to get a second copy.
 const STORED_WITHIN: Duration = Duration::from_secs(10);
@@ -72,6 +86,11 @@ struct Recorder {
 pub(crate) struct RecordingJobs {
     jobs: Arc<SavedJobs<RecordingSpec>>,
     per_node_max: usize,
+    /// The cluster's log, whatever its level.
+    log: LogClient,
+    /// The streams that this node records without a request.
+    automatic: Decision,
+    automatic_runner: Runner,
     recordings: Recordings,
     pub(super) thumbnailer: Thumbnailer,
     /// Locked until the files of removed recorders are finished.
@@ -90,6 +109,7 @@ impl RecordingJobs {
         thumbnailer: Thumbnailer,
         data: &Path,
         per_node_max: usize,
+        automatic: Decision,
     ) -> io::Result<Arc<Self>> {
         let file = data.join(FILE);
         let kept: Vec<_> = saved_jobs::read(&file)?
@@ -98,8 +118,16 @@ impl RecordingJobs {
             .collect();
         let queue = JobQueue::start(log, Arc::new(OriginLease(registry.clone())), &kept);
         let jobs = SavedJobs::new(queue, file, Box::new(Job::spec::<RecordingJob>));
-        let (recordings, recorders) = (recordings.clone(), Mutex::default());
-        let this = Arc::new(Self { jobs, per_node_max, recordings, thumbnailer, recorders });
+        let this = Arc::new(Self {
+            jobs,
+            per_node_max,
+            log: log.clone(),
+            automatic_runner: automatic::start(log, registry, &automatic),
+            automatic,
+            recordings: recordings.clone(),
+            thumbnailer,
+            recorders: Mutex::default(),
+        });
         tokio::spawn(Arc::clone(&this).follow());
         Ok(this)
     }
@@ -126,6 +154,11 @@ impl RecordingJobs {
     pub(super) async fn end(&self, stream: &str) -> Result<bool, Error> {
         let before = self.jobs.submit(&jobs::remove::<RecordingJob>(stream)).await?;
         self.reconcile().await;
+        if automatic::job(&self.log, stream).is_some() {
+            let message = "the stream is still recorded, by live.outputs or by the back end's \
+                           answer; that ends with its publisher";
+            return Err(NodeError::new(ErrorCode::StreamBusy, message).into());
+        }
 
         let source = RecordingSource { stream: Some(stream.into()), ..RecordingSource::default() };
         let _ = timeout(STORED_WITHIN, self.recordings.until_announced(&source)).await;
@@ -134,28 +167,43 @@ impl RecordingJobs {
 
     /// The job of a stream.
     pub(crate) fn job(&self, stream: &str) -> Option<Job> {
-        self.jobs.queue.job(stream)
+        self.jobs.queue.job(stream).or_else(|| automatic::job(&self.log, stream))
+    }
+
+    /// Whether this node records a stream while it is published here.
+    pub(crate) fn records(&self, stream: &StreamName) -> bool {
+        let is_automatic = self.automatic.borrow().get(stream).is_some_and(|it| it.record);
+        is_automatic || self.jobs.queue.job(stream.as_str()).is_some()
     }
 
     /// What is recorded.
     pub(super) fn streams(&self) -> Vec<StreamName> {
-        self.jobs.queue.jobs().into_iter().map(|job| job.id.name.into()).collect()
+        let state = self.log.state();
+        let automatic = state.jobs.of_kind(AutomaticRecordingJob::KIND);
+        let mut jobs = self.jobs.queue.jobs();
+        jobs.extend(automatic.filter(|job| !job.is_finished()).cloned());
+
+        let streams: BTreeSet<_> = jobs.into_iter().map(|job| job.id.name).collect();
+        streams.into_iter().map(StreamName::from).collect()
     }
 
     /// Releases this node's leases.
     pub(crate) async fn stop(&self) {
-        self.jobs.queue.runner().stop().await;
+        let runner = self.jobs.queue.runner();
+        tokio::join!(runner.stop(), self.automatic_runner.stop());
     }
 
     /// Follows the jobs, in whichever log holds them.
     async fn follow(self: Arc<Self>) {
         let mut is_replicated = self.jobs.queue.is_replicated();
+        let mut automatic = self.automatic.clone();
         loop {
             let mut updates = self.jobs.queue.log().subscribe::<Jobs>();
             self.reconcile().await;
             tokio::select! {
                 _ = updates.next() => {}
                 Ok(()) = is_replicated.changed() => {}
+                Ok(()) = automatic.changed() => {}
             }
         }
     }
@@ -164,9 +212,7 @@ impl RecordingJobs {
     async fn reconcile(&self) {
         let mut recorders = self.recorders.lock().await;
         let mut old = std::mem::take(&mut *recorders);
-        for job in self.jobs.queue.jobs() {
-            let Some(spec) = job.spec::<RecordingJob>() else { continue };
-            let stream = StreamName::from(job.id.name);
+        for (stream, spec) in self.specs() {
             let is_same = old.get(&stream).is_some_and(|recorder| recorder.spec == spec);
             let kept = if is_same { old.remove(&stream) } else { None };
             let recorder = kept.unwrap_or_else(|| self.recorder(&stream, spec));
@@ -174,6 +220,20 @@ impl RecordingJobs {
         }
         // A successor has begun with the newest key frame: nothing is lost between the two.
         join_all(old.into_values().map(|recorder| recorder.recording.stop())).await;
+    }
+
+    /// What is to be recorded. A request goes before a rule, so that each stream has one recorder.
+    fn specs(&self) -> BTreeMap<StreamName, RecordingSpec> {
+        let mut specs = BTreeMap::new();
+        for (stream, _) in self.automatic.borrow().iter().filter(|(_, outputs)| outputs.record) {
+            specs.insert(stream.clone(), RecordingSpec::default());
+        }
+        for job in self.jobs.queue.jobs() {
+            if let Some(spec) = job.spec::<RecordingJob>() {
+                specs.insert(job.id.name.into(), spec);
+            }
+        }
+        specs
     }
 
     fn recorder(&self, stream: &StreamName, spec: RecordingSpec) -> Recorder {

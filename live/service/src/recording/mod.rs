@@ -3,8 +3,10 @@
 //! Codemap: `spec` how a stream is recorded; `jobs` recordings on request; `thumbnails` their
 //! screenshots; `joins`; `catalog` the files of all nodes; `http` the endpoints; `reports` webhooks
 //! and egress reports; `public_address` the URLs of files; `mp3` exports in that format;
-//! `playlists` those of exported segments; `stills` the screenshots that viewers ask for.
+//! `playlists` those of exported segments; `stills` the screenshots that viewers ask for;
+//! `automatic` the jobs of recordings without a request.
 
+mod automatic;
 mod catalog;
 mod http;
 mod jobs;

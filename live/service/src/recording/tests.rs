@@ -2,6 +2,7 @@
 
 use std::{fs, sync::Arc};
 
+use live_core::name_rules::AutomaticOutputs;
 use live_origin::{
     StreamRegistry,
     record::{Config, Event, Recordings},
@@ -9,10 +10,13 @@ use live_origin::{
 use platform_log::LogClient;
 use proto::{level::Level, recorded_file::RecordedFile};
 use tempfile::TempDir;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use super::{Joins, RecordingJobs, Thumbnailer, joins::JoinFault};
-use crate::testing::{memory_log, new_registry, send, until, within};
+use crate::{
+    automatic_outputs::OutputsByStream,
+    testing::{memory_log, new_registry, send, until, within},
+};
 
 /// `recording.json` as level 0 has it.
 const SAVED: &str = concat!(
@@ -26,6 +30,7 @@ struct Node {
     recordings: Recordings,
     events: mpsc::Receiver<Event>,
     jobs: Arc<RecordingJobs>,
+    automatic: watch::Sender<OutputsByStream>,
 }
 
 impl Node {
@@ -35,8 +40,17 @@ impl Node {
         let ((queue, events), config) = (mpsc::channel(16), Config::new(data.path().join("files")));
         let recordings = Recordings::open(registry.clone(), config, queue).await.unwrap();
         let thumbnailer = Thumbnailer::new(registry.clone(), recordings.clone(), None);
-        let jobs = RecordingJobs::open(log, &registry, &recordings, thumbnailer, data.path(), 10);
-        Self { data, registry, recordings, events, jobs: jobs.unwrap() }
+        let (automatic, decision) = watch::channel(OutputsByStream::new());
+        let jobs = RecordingJobs::open(
+            log,
+            &registry,
+            &recordings,
+            thumbnailer,
+            data.path(),
+            10,
+            decision,
+        );
+        Self { data, registry, recordings, events, jobs: jobs.unwrap(), automatic }
     }
 
     /// Publishes the stream, and waits for its file to begin.
@@ -79,6 +93,24 @@ async fn the_node_with_the_stream_records_it_even_without_a_leader() {
     memory.set_has_leader(false);
     origin.publish().await;
     assert!(asked.events.is_empty());
+}
+
+#[tokio::test]
+async fn a_recording_without_a_request_has_a_job_only_while_it_runs() {
+    let (_memory, log) = memory_log();
+    let mut node = Node::start(&log, "{}").await;
+    let outputs = AutomaticOutputs { record: true, targets: Vec::new() };
+    node.automatic.send_replace([("show".into(), outputs)].into());
+    node.publish().await;
+
+    until("it is leased", || node.jobs.job("show").is_some_and(|job| job.lease().is_some())).await;
+    assert_eq!(node.jobs.streams(), ["show".into()]);
+    assert!(node.jobs.end("show").await.is_err(), "it cannot be ended, and says so");
+
+    node.automatic.send_replace(OutputsByStream::new());
+    let event = within("the file's end", node.events.recv()).await;
+    assert!(matches!(event, Some(Event::FileClosed(_))), "{event:?}");
+    until("the job is over", || node.jobs.streams().is_empty()).await;
 }
 
 #[tokio::test]

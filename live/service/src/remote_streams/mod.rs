@@ -18,14 +18,14 @@ use bytes::Bytes;
 use live_core::gop_cache::NewUnits;
 use live_origin::{
     Hls, StreamRegistry,
-    registry::{RemotePull, StreamError},
+    registry::{Eviction, RemotePull, StreamError},
 };
 use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{mpsc, watch},
-    time::{Instant, MissedTickBehavior, interval, sleep},
+    time::{Instant, MissedTickBehavior, interval, sleep, timeout},
 };
 
 use self::{
@@ -55,13 +55,16 @@ const ANNOUNCE_GAP_MIN: Duration = Duration::from_millis(100);
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 /// A copy without viewers is kept this long: viewers reload pages, and HLS players only poll.
 const IDLE_MAX: Duration = Duration::from_secs(30);
+/// The reason of an end follows it at once. A node that has died in between is not waited for.
+const REASON_WITHIN: Duration = Duration::from_millis(500);
 
 /// What a node sends of a stream that another asked for by its name.
 #[derive(Serialize, Deserialize)]
 enum StreamMessage {
     /// What is new; first the newest key frame and what came since.
     Fresh(NewUnits),
-    /// The stream has ended. Without this the push broke off.
+    /// The stream has ended. Without this the push broke off. An [`Eviction`] follows if that was
+    /// why, as a message of its own, which nodes of 0.3.0 do not read.
     Ended,
 }
 
@@ -223,6 +226,9 @@ async fn send_stream(registry: &StreamRegistry, mut line: NodeStream) -> Result<
     }
     if registry.follow_as(&stream).is_err_and(|refused| refused == StreamError::Ended) {
         line.send(&StreamMessage::Ended).await?;
+        if let Some(eviction) = registry.ending_eviction(&stream) {
+            line.send(&eviction).await?;
+        }
     }
     Ok(())
 }
@@ -253,7 +259,8 @@ async fn pull_stream(mesh: &Mesh, RemotePull { from, into }: RemotePull) -> Resu
     let mut watched_at = Instant::now();
     while let Some(said) = line.receive().await? {
         let StreamMessage::Fresh(NewUnits { units, opus }) = said else {
-            into.end();
+            let reason = timeout(REASON_WITHIN, line.receive::<Eviction>()).await;
+            into.end_after(reason.ok().and_then(Result::ok).flatten());
             return Ok(());
         };
         if !units.into_iter().all(|unit| into.push(unit)) {

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{
     Hls, StreamRegistry, hls,
-    registry::{self, FrameReader, Publisher, StreamError},
+    registry::{self, Eviction, FrameReader, Publisher, StreamError},
 };
 use mesh::{MemoryNetwork, Mesh};
 use proto::{
@@ -167,4 +167,17 @@ async fn of_two_publishers_that_were_admitted_at_once_one_stays() {
     until("the later one to give way", || second.published().is_empty()).await;
     assert!(!later.push(Unit::Frame(frame(0))));
     assert!(earlier.push(Unit::Frame(frame(0))));
+}
+
+#[tokio::test]
+async fn a_copy_knows_why_its_origin_was_evicted() {
+    let pair = Pair::new();
+    let publisher = pair.publish();
+    pair.tell().await;
+    let mut follower = pair.here.follow_for_viewers(&show()).unwrap();
+    timeout(WITHIN, follower.next()).await.unwrap();
+
+    publisher.end_after(Some(Eviction::LifetimeOver));
+    let is_known = || pair.here.ending_eviction(&show()) == Some(Eviction::LifetimeOver);
+    until("the reason is known here", is_known).await;
 }

@@ -29,7 +29,10 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::encoders::Encoders;
-use crate::{mint, viewers};
+use crate::{
+    mint,
+    viewers::{self, DepartureReporter},
+};
 
 /// Most changes of one report, which is then at most 330 KB.
 const CHANGES_MAX: usize = 256;
@@ -59,6 +62,12 @@ impl StreamReports {
         tasks.spawn(viewers::count(log.clone(), mesh.clone(), registry.clone(), stop.clone()));
         tasks.close();
         Self { tasks, stop }
+    }
+
+    /// Also reports the viewers who leave.
+    pub(crate) fn with_departures(self, departures: DepartureReporter) -> Self {
+        self.tasks.spawn(departures.run(self.stop.clone()));
+        self
     }
 
     /// Reports what is left, and waits a moment for the log.

@@ -3,8 +3,10 @@
 //!
 //! Announcements are soft state. A node's share goes with its link.
 //!
-//! Codemap: `history` the samples of a minute, for the log.
+//! Codemap: `history` the samples of a minute, for the log; `departures` the webhooks of those who
+//! have left.
 
+mod departures;
 mod history;
 
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
@@ -23,6 +25,7 @@ use proto::{
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::departures::DepartureReporter;
 use self::history::History;
 use crate::announcement;
 

@@ -275,6 +275,7 @@ pub(crate) fn visit<'a>(
     AccessRequest {
         action,
         protocol,
+        app: None,
         stream: stream.as_str(),
         query,
         referer,

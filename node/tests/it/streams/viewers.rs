@@ -112,3 +112,42 @@ fn a_pass_and_an_ingress_last_no_longer_than_the_right_to_play() {
         assert_eq!(host.get(&of_back_end).ok().await["state"], "waiting");
     });
 }
+
+#[test]
+fn a_ban_covers_the_recorded_past_at_every_node_only_if_it_is_asked_to() {
+    simulate(async |world| {
+        let [first, second, _] =
+            world.cluster(json!({ "live": { "play": { "open": true } } })).await;
+        // Nothing is recorded, so a viewer who is let in finds nothing.
+        let status_after = async |terms: Value| {
+            back_end(&first).put("/v1/streams/show/ban", terms).ok().await;
+            pass(SECOND).await;
+            second.anonymous().get("/live/show/recorded/index.m3u8").await.status
+        };
+
+        assert_eq!(status_after(json!({})).await, 404);
+        assert_eq!(status_after(json!({ "coversRecordings": true })).await, 403);
+        assert_eq!(status_after(json!({ "reason": "claim 17" })).await, 403);
+        assert_eq!(status_after(json!({ "coversRecordings": false })).await, 404);
+    });
+}
+
+#[test]
+fn a_list_of_viewers_names_the_nodes_that_it_lacks() {
+    simulate(async |world| {
+        let [first, _, third] = world.cluster(json!({})).await;
+        let client = back_end(&first);
+        let unknown_viewer = "/v1/streams/show/viewers?id=VW_0000000000000007";
+
+        let list = client.get("/v1/streams/show/viewers").ok().await;
+        assert_eq!(list, json!({ "viewers": [], "unreachedNodes": [] }));
+        assert_eq!(client.delete(unknown_viewer).await.status, 404);
+        assert_eq!(client.get("/v1/streams/show/viewers?label=eve").await.status, 400);
+        assert_eq!(client.get("/v1/streams/show/health").await.status, 404);
+
+        third.cut_off(true);
+        let list = client.get("/v1/streams/show/viewers").ok().await;
+        assert_eq!(list["unreachedNodes"], json!([third.id().0]));
+        assert_eq!(client.delete(unknown_viewer).await.status, 503);
+    });
+}

@@ -3,7 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use im_server::review::Kind;
-use live_core::url_signing::{AccessRequest, Action, is_name};
+use live_core::{
+    name_rules::check_targets,
+    url_signing::{AccessRequest, Action, is_name},
+};
 use live_origin::registry::{Grant, Verdict};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value, json};
@@ -14,8 +17,8 @@ use crate::client::{Failure, Request, fields_of, fresh_id};
 
 /// The longest lifetime: a year.
 const LIFETIME_S_MAX: u64 = 365 * 86_400;
-/// The longest referrer in a question. Clients choose it.
-const REFERER_BYTES_MAX: usize = 1_024;
+/// The longest referrer or application in a question. Clients choose them.
+const CLIENT_TEXT_BYTES_MAX: usize = 1_024;
 
 impl Before {
     pub(crate) fn reviews_clients(&self, action: Action) -> bool {
@@ -67,9 +70,11 @@ const fn kind_of(action: Action) -> Kind {
 }
 
 fn question(client: &AccessRequest<'_>) -> Map<String, Value> {
-    let referer =
-        client.referer.and_then(|url| url.get(..url.floor_char_boundary(REFERER_BYTES_MAX)));
+    let [app, referer] = [client.app, client.referer].map(|text| {
+        text.and_then(|text| text.get(..text.floor_char_boundary(CLIENT_TEXT_BYTES_MAX)))
+    });
     fields_of(json!({
+        "app": app,
         "stream": client.stream,
         "protocol": client.protocol.name(),
         "address": client.address.map(|address| address.to_canonical().to_string()),
@@ -89,7 +94,7 @@ fn terms(action: Action, fields: Map<String, Value>) -> Result<Changes, String> 
         match name.as_str() {
             "allow" if value.is_null() || value == true || value == "true" => {}
             "allow" => return Err("allow is neither true nor false".to_owned()),
-            "stream" | "lifetime" | "viewer" if is_unset => {}
+            "stream" | "lifetime" | "viewer" | "record" | "targets" if is_unset => {}
             "stream" => {
                 let stream = value.as_str().filter(|text| is_name(text));
                 let rule = "stream must have 1 to 128 letters, digits, _, - and .";
@@ -97,6 +102,10 @@ fn terms(action: Action, fields: Map<String, Value>) -> Result<Changes, String> 
             }
             "lifetime" => grant.lifetime = Some(lifetime(&value)?),
             "viewer" if action == Action::Play => grant.viewer = Some(label(value)?),
+            "record" if action == Action::Push => {
+                grant.outputs.record = Some(value.as_bool().ok_or("record must be true or false")?);
+            }
+            "targets" if action == Action::Push => grant.outputs.targets = Some(targets(value)?),
             "code" | "message" => {}
             // Ignoring it would admit the client without its limit.
             _ if name.replace('_', "").eq_ignore_ascii_case("lifetime") => {
@@ -119,6 +128,14 @@ fn lifetime(value: &Value) -> Result<Duration, String> {
     let seconds = seconds.filter(|seconds| (1..=LIFETIME_S_MAX).contains(seconds));
     let rule = || format!("lifetime must be 1 to {LIFETIME_S_MAX} whole seconds");
     seconds.map(Duration::from_secs).ok_or_else(rule)
+}
+
+fn targets(value: Value) -> Result<Vec<String>, String> {
+    // The parser's own message would quote a stream key.
+    let urls: Vec<String> =
+        serde_json::from_value(value).map_err(|_| "targets must be a list of URLs")?;
+    check_targets(&urls)?;
+    Ok(urls)
 }
 
 fn label(value: Value) -> Result<Arc<str>, String> {
@@ -147,10 +164,27 @@ mod tests {
             stream: Some("show".into()),
             lifetime: Some(Duration::from_secs(60)),
             viewer: Some("7".into()),
+            ..Grant::default()
         };
 
         assert_eq!(grant(r#"{"stream":"show","lifetime":60,"viewer":7}"#), Ok(expected));
         assert_eq!(grant(r#"{"allow":true,"stream":"","name":"Ada"}"#), Ok(Grant::default()));
+    }
+
+    #[test]
+    fn the_answer_about_a_publisher_switches_recording_and_forwarding() {
+        let parse = |body: &str| Answer::parse_for_stream(Action::Push, body.as_bytes());
+        let Ok(Answer::Allow(changes)) = parse(r#"{"record":true,"targets":["rtmp://a/b/c"]}"#)
+        else {
+            panic!("it does not allow")
+        };
+        assert_eq!(changes.grant.outputs.record, Some(true));
+        assert_eq!(changes.grant.outputs.targets.unwrap(), ["rtmp://a/b/c"]);
+
+        for body in [r#"{"record":1}"#, r#"{"targets":"hush"}"#, r#"{"targets":["a/b/hush"]}"#] {
+            let Err(failure) = parse(body) else { panic!("{body} is taken") };
+            assert!(failure.0.contains("must") && !failure.0.contains("hush"), "{}", failure.0);
+        }
     }
 
     #[test]

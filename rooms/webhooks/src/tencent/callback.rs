@@ -15,7 +15,7 @@ use super::{CallbackKind, Template};
 
 /// How long a signature holds.
 const VALID_FOR: Duration = Duration::from_mins(10);
-/// The only application that encoders can publish to.
+/// The application of the node's own URLs, whichever an encoder has used.
 const APP_NAME: &str = "live";
 
 /// Tencent's `errcode` for each of its "causes of stream interruption" that Stoa has too.

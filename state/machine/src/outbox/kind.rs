@@ -51,6 +51,8 @@ pub enum WebhookKind {
     StreamSwitched,
     /// A stream is over.
     StreamEnded,
+    /// Viewers of a stream have left.
+    StreamViewersLeft,
 }
 
 impl WebhookKind {
@@ -82,6 +84,7 @@ impl WebhookKind {
             Self::StreamResumed => "stream_resumed",
             Self::StreamSwitched => "stream_switched",
             Self::StreamEnded => "stream_ended",
+            Self::StreamViewersLeft => "stream_viewers_left",
         }
     }
 }

@@ -40,6 +40,8 @@ const BANS: Table<Ban> = Table::of::<StreamBans>(0);
 const EXPIRIES: Table<(LogTime, Target)> = Table::of::<StreamBans>(1);
 /// By the keys of [`Target::limits`].
 const COUNTS: Table<u32> = Table::of::<StreamBans>(2);
+/// By [`Target::key`]: the bans of streams that cover their recorded past.
+const COVERING: Table<StreamName> = Table::of::<StreamBans>(3);
 
 /// Whom a ban or a disconnection is for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,6 +94,17 @@ pub enum Command {
     DisconnectAudience(StreamName),
     /// Ends the bans whose time has come.
     Expire,
+    /// As [`Self::Ban`] for a stream, and sets what that leaves as it is.
+    BanStream {
+        /// The stream.
+        stream: StreamName,
+        /// Until when.
+        until: LogTime,
+        /// Why.
+        reason: String,
+        /// Whether its viewers lose its recorded past too.
+        covers_recordings: bool,
+    },
 }
 
 /// What every node acts on.
@@ -118,8 +131,8 @@ impl Domain for StreamBans {
     type Reject = NodeError;
     type Event = Event;
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        if matches!(command, Command::BanStream { .. }) { Level::RELEASE_0_4 } else { Level::STORE }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Option<Ban>, NodeError> {
@@ -127,6 +140,12 @@ impl Domain for StreamBans {
             Command::Ban { target, until, reason } => {
                 let ban = Ban { target, reason, created_at: tx.at, until };
                 return put(tx, ban).map(Some);
+            }
+            Command::BanStream { stream, until, reason, covers_recordings } => {
+                let target = Target::stream(stream);
+                let ban = put(tx, Ban { target, reason, created_at: tx.at, until })?;
+                set_covering(tx, &ban.target, covers_recordings);
+                return Ok(Some(ban));
             }
             Command::Lift(target) => return lift(tx, &target).ok_or_else(not_banned).map(Some),
             Command::Expire => {
@@ -216,6 +235,12 @@ pub fn find(rows: &dyn View, target: &Target) -> Option<Ban> {
     BANS.get(rows, &target.key())
 }
 
+/// Whether a target has a ban that covers its stream's recorded past.
+#[must_use]
+pub fn covers_recordings(rows: &dyn View, target: &Target) -> bool {
+    COVERING.get(rows, &target.key()).is_some()
+}
+
 /// Whether a viewer is banned from a stream, by its address or by its label.
 #[must_use]
 pub fn is_viewer_banned(rows: &dyn View, stream: &StreamName, access: &ViewerAccess) -> bool {
@@ -264,6 +289,14 @@ fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
     Ok(ban)
 }
 
+fn set_covering(tx: &mut Transaction<'_>, target: &Target, is_covering: bool) {
+    if is_covering {
+        COVERING.put(tx, &target.key(), &target.stream);
+    } else if covers_recordings(tx, target) {
+        COVERING.remove(tx, &target.key());
+    }
+}
+
 fn end_session(tx: &mut Transaction<'_>, target: &Target, reason: EndReason) {
     if target.viewer.is_none() {
         stream_sessions::order_end(tx, &target.stream, reason);
@@ -274,6 +307,7 @@ fn lift(tx: &mut Transaction<'_>, target: &Target) -> Option<Ban> {
     let ban = find(tx, target)?;
     BANS.remove(tx, &target.key());
     EXPIRIES.remove(tx, &expiry_key(&ban));
+    set_covering(tx, target, false);
 
     for Limit { key, .. } in target.limits() {
         match COUNTS.get(tx, &key) {

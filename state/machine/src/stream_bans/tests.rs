@@ -5,7 +5,8 @@ use alloc::string::{String, ToString as _};
 use proto::{error::ErrorCode, time::LogTime};
 
 use super::{
-    COUNTS, Command, StreamBans, Target, VIEWER_BANS_PER_STREAM_MAX, Viewer, find, page, targets,
+    COUNTS, Command, StreamBans, Target, VIEWER_BANS_PER_STREAM_MAX, Viewer, covers_recordings,
+    find, page, targets,
 };
 use crate::tests::Replica;
 
@@ -63,4 +64,24 @@ fn the_viewers_of_one_stream_cannot_use_up_the_bans_of_others() {
 
     replica.apply::<StreamBans>(&Command::Lift(viewer("show", "0"))).unwrap();
     assert_eq!(ban(&mut replica, &viewer("show", "ada"), 10), Ok(()));
+}
+
+#[test]
+fn a_ban_covers_the_recorded_past_until_it_ends_and_not_in_the_next_ban() {
+    let mut replica = Replica::default();
+    let target = Target::stream("show".into());
+    let covering = Command::BanStream {
+        stream: "show".into(),
+        until: LogTime(10),
+        reason: String::new(),
+        covers_recordings: true,
+    };
+    replica.apply::<StreamBans>(&covering).unwrap();
+    ban(&mut replica, &target, 20).unwrap();
+    assert!(covers_recordings(&replica.rows, &target));
+
+    replica.at = LogTime(20);
+    replica.tick(&[1]);
+    ban(&mut replica, &target, 30).unwrap();
+    assert!(!covers_recordings(&replica.rows, &target));
 }

@@ -9,8 +9,11 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
-use live_core::url_signing::{AccessRequest, Action, Network, StreamAccess};
-use parking_lot::Mutex;
+use live_core::{
+    name_rules::{ApplicationRule, OutputChoice, stream_in_app},
+    url_signing::{AccessDenied, AccessRequest, Action, Network, StreamAccess},
+};
+use parking_lot::{Mutex, RwLock};
 use proto::id::StreamName;
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -19,7 +22,8 @@ use tokio::{
 };
 
 use super::{
-    StreamError, StreamRegistry, Viewer, bans::Bans, hls_answers::HlsAnswers, seats::Seats,
+    StreamError, StreamRegistry, Viewer, bans::Bans, hls_answers::HlsAnswers,
+    hls_viewers::HlsViewers, seats::Seats, viewer_list::Departures,
 };
 use crate::clock::unix_s;
 
@@ -61,6 +65,9 @@ pub struct Grant {
     pub lifetime: Option<Duration>,
     /// The label by which a viewer is disconnected and banned.
     pub viewer: Option<Arc<str>>,
+    /// Whether a publisher's stream is recorded and forwarded. Edges do not get it.
+    #[serde(skip)]
+    pub outputs: OutputChoice,
 }
 
 /// What a registry knows for admitting clients.
@@ -73,16 +80,21 @@ pub(super) struct Admission {
     hasher: RandomState,
     /// Whether the rules for viewers depend only on the URL. Every HLS response reads it.
     pub(super) is_cacheable: AtomicBool,
+    applications: RwLock<Vec<ApplicationRule>>,
     pub(super) bans: Bans,
     pub(super) seats: Mutex<Seats>,
     pub(super) hls_answers: Mutex<HlsAnswers>,
+    pub(super) hls_viewers: Mutex<HlsViewers>,
+    pub(super) departures: Mutex<Departures>,
 }
 
 impl Admission {
-    pub(super) fn new(access: &StreamAccess) -> Self {
+    pub(super) fn new(access: &StreamAccess, applications: Vec<ApplicationRule>) -> Self {
         metrics::counter!("stoa_live_questions_refused_total").increment(0);
         metrics::counter!("stoa_live_viewers_disconnected_total").increment(0);
         metrics::counter!("stoa_hls_answers_dropped_total").increment(0);
+        metrics::counter!("stoa_hls_viewers_unlisted_total").increment(0);
+        metrics::counter!("stoa_live_departures_lost_total").increment(0);
 
         let limit = |_| Semaphore::new(QUESTIONS_PER_ADDRESS_MAX);
         Self {
@@ -91,10 +103,18 @@ impl Admission {
             questions: (0..ADDRESS_GROUPS).map(limit).collect(),
             hasher: RandomState::new(),
             is_cacheable: AtomicBool::new(access.play.is_cacheable()),
+            applications: RwLock::new(applications),
             bans: Bans::default(),
             seats: Mutex::default(),
             hls_answers: Mutex::default(),
+            hls_viewers: Mutex::default(),
+            departures: Mutex::default(),
         }
+    }
+
+    /// The name that a client's stream has here; `None`: no rule has its application.
+    pub(super) fn stream_in_app<'a>(&self, request: &AccessRequest<'a>) -> Option<Cow<'a, str>> {
+        stream_in_app(&self.applications.read(), request.app, request.stream)
     }
 
     /// The back end, if it reviews an action.
@@ -161,12 +181,25 @@ impl StreamRegistry {
         self.shared.admission.is_held.send_replace(false);
     }
 
+    /// Changes the applications. Connected publishers and viewers stay.
+    pub fn set_applications(&self, applications: Vec<ApplicationRule>) {
+        *self.shared.admission.applications.write() = applications;
+    }
+
+    /// Whether the back end is asked about publishers.
+    #[must_use]
+    pub fn reviews_publishers(&self) -> bool {
+        self.shared.admission.reviewer(Action::Push).is_some()
+    }
+
     /// Starts playback for an external client with a connection of its own. The back end may choose
     /// another stream: see [`Viewer::name`].
     ///
     /// # Errors
     /// Access is denied, there is nothing to watch, or there are too many viewers.
     pub async fn watch(&self, request: &AccessRequest<'_>) -> Result<Viewer, StreamError> {
+        let name = self.shared.admission.stream_in_app(request).ok_or_else(unknown_app)?;
+        let request = &AccessRequest { stream: &name, ..*request };
         self.check(request)?;
         let address = request.address.map(Network::of_subscriber);
         self.check_viewer_ban(request.stream, address, None)?;
@@ -176,7 +209,7 @@ impl StreamRegistry {
         let stream = grant.stream.clone().unwrap_or_else(|| request.stream.into());
 
         // Seated before the check, so that a ban either refuses the viewer or finds it.
-        let seat = self.seat(&stream, address, &grant);
+        let seat = self.seat(&stream, request, &grant);
         self.check_viewer_ban(stream.as_str(), address, grant.viewer.as_deref())?;
         Ok(self.watch_as(&stream)?.with_seat(seat, request.protocol))
     }
@@ -208,7 +241,11 @@ impl StreamRegistry {
         Ok(Grant { lifetime: grant.lifetime.into_iter().chain(signed_for).min(), ..grant })
     }
 
-    async fn grant_of_request(&self, request: &AccessRequest<'_>) -> Result<Grant, StreamError> {
+    /// As [`Self::admit_request`], with all terms.
+    pub(crate) async fn grant_of_request(
+        &self,
+        request: &AccessRequest<'_>,
+    ) -> Result<Grant, StreamError> {
         self.check(request)?;
         let address = request.address.map(Network::of_subscriber);
         self.check_viewer_ban(request.stream, address, None)?;
@@ -240,6 +277,12 @@ impl StreamRegistry {
         let (verdict, _) = slot.get_or_try_init(question).await?;
         verdict.clone().into_grant()
     }
+}
+
+/// Counts the refusal of a client's application.
+pub(super) fn unknown_app() -> StreamError {
+    metrics::counter!("stoa_live_denied_total").increment(1);
+    AccessDenied::Application.into()
 }
 
 #[cfg(test)]

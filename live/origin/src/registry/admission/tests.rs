@@ -14,12 +14,16 @@ use futures_util::{
 };
 use live_core::{
     media::Unit,
+    name_rules::{ApplicationRule, OutputChoice},
     rtp::opus_config,
-    url_signing::{AccessRequest, AccessRules, Action, Protocol, StreamAccess},
+    url_signing::{AccessDenied, AccessRequest, AccessRules, Action, Protocol, StreamAccess},
 };
 
 use super::{BackEnd, Grant, Verdict};
-use crate::registry::{Banned, Config, Eviction, Publisher, StreamError, StreamRegistry, ViewerId};
+use crate::registry::{
+    Banned, Config, Eviction, LeaveReason, ListedViewer, Publisher, StreamError, StreamRegistry,
+    ViewerId, ViewerInquiry,
+};
 
 /// Answers as the query says, and counts the questions.
 #[derive(Default)]
@@ -37,6 +41,10 @@ impl BackEnd for Application {
             Some(("refuse", message)) => Verdict::Refused(message.to_owned()),
             Some(("as", name)) => Verdict::Allowed(Grant { stream: Some(name.into()), ..grant }),
             Some(("user", name)) => Verdict::Allowed(Grant { viewer: Some(name.into()), ..grant }),
+            Some(("record", _)) => {
+                let outputs = OutputChoice { record: Some(true), targets: None };
+                Verdict::Allowed(Grant { outputs, ..grant })
+            }
             Some(("expired", _)) => {
                 Verdict::Allowed(Grant { lifetime: Some(Duration::ZERO), ..grant })
             }
@@ -65,7 +73,15 @@ fn reviewed_registry() -> (StreamRegistry, Arc<Application>) {
 fn push<'a>(stream: &'a str, query: &'a str) -> AccessRequest<'a> {
     let address = Some([192, 0, 2, 1].into());
     let protocol = Protocol::Rtmp;
-    AccessRequest { action: Action::Push, protocol, stream, query, referer: None, address }
+    AccessRequest {
+        action: Action::Push,
+        protocol,
+        app: None,
+        stream,
+        query,
+        referer: None,
+        address,
+    }
 }
 
 fn play<'a>(stream: &'a str, query: &'a str) -> AccessRequest<'a> {
@@ -168,4 +184,79 @@ async fn the_requests_of_an_hls_viewer_share_one_question_until_it_is_disconnect
     registry.admit_request(&play("alias", "user=bob")).await.unwrap();
     registry.admit_request(&requests[0]).await.unwrap();
     assert_eq!(questions(), 3);
+}
+
+fn in_app<'a>(app: &'a str, request: AccessRequest<'a>) -> AccessRequest<'a> {
+    AccessRequest { app: Some(app), ..request }
+}
+
+#[tokio::test]
+async fn a_signature_is_for_the_name_that_the_rule_of_an_application_gives() {
+    let rules = AccessRules { keys: vec!["key".to_owned()], ..AccessRules::default() };
+    let access = StreamAccess { push: rules.clone(), play: rules };
+    let applications = vec![ApplicationRule { name: "tv".into(), stream: "tv.{stream}".into() }];
+    let registry = StreamRegistry::new(Config { access, applications, ..Config::default() });
+    let [own, of_other] =
+        ["tv.show", "show"].map(|name| registry.sign(&name.into(), 4_000_000_000));
+
+    let forged = registry.publish(&in_app("tv", push("show", &of_other))).await;
+    assert_eq!(forged.unwrap_err(), AccessDenied::Forged.into());
+    let unknown = registry.publish(&in_app("radio", push("show", &of_other))).await;
+    assert_eq!(unknown.unwrap_err(), AccessDenied::Application.into());
+
+    let publisher = registry.publish(&in_app("tv", push("show", &own))).await.unwrap();
+    let viewer = registry.watch(&in_app("tv", play("show", &own))).await.unwrap();
+    assert_eq!([publisher.name().as_str(), viewer.name().as_str()], ["tv.show"; 2]);
+}
+
+#[tokio::test]
+async fn an_application_without_a_rule_needs_a_stream_from_the_back_end() {
+    let (registry, _) = reviewed_registry();
+
+    let unnamed = registry.publish(&in_app("tv", push("show", ""))).await;
+    assert_eq!(unnamed.unwrap_err(), AccessDenied::Application.into());
+    let named = registry.publish(&in_app("tv", push("show", "as=tv1"))).await.unwrap();
+    assert_eq!(named.name().as_str(), "tv1");
+}
+
+#[tokio::test]
+async fn the_outputs_of_an_answer_stay_with_its_publisher() {
+    let (registry, _) = reviewed_registry();
+    let publisher = registry.publish(&push("show", "record=1")).await.unwrap();
+    assert_eq!(publisher.source().unwrap().outputs.unwrap().record, Some(true));
+}
+
+fn listed(registry: &StreamRegistry, from: u64, limit: usize) -> Vec<ListedViewer> {
+    registry.answer_inquiry(&ViewerInquiry::List { stream: "show".into(), only: None, from, limit })
+}
+
+#[tokio::test]
+async fn each_admitted_viewer_is_listed_can_be_disconnected_alone_and_leaves_once() {
+    let (registry, _) = reviewed_registry();
+    registry.watch(&play("show", "user=early")).await.unwrap_err();
+    let _publisher = registry.publish_as(&"show".into()).unwrap();
+    let mut phone = registry.watch(&play("show", "user=ada")).await.unwrap();
+    let phone_id = listed(&registry, 0, 10)[0].id;
+    let mut laptop = registry.watch(&play("show", "user=ada")).await.unwrap();
+    for _ in 0..2 {
+        registry.follow_hls_viewer("show", 7, None, Some(&"bob".into()));
+    }
+
+    let all = listed(&registry, 0, 10);
+    assert_eq!(all.len(), 3);
+    assert_eq!(listed(&registry, all[1].id, 1), all[1..2]);
+
+    let disconnect = ViewerInquiry::Disconnect { stream: "show".into(), id: phone_id };
+    assert_eq!(registry.answer_inquiry(&disconnect).len(), 1);
+    assert!(phone.next().await.is_none());
+    assert!(laptop.next().now_or_never().is_none());
+    drop(phone);
+    registry.end_all_viewings();
+    drop(laptop);
+
+    let departures = registry.take_departures(10);
+    let left: Vec<_> = departures.iter().map(|it| (&it.viewer.protocol[..], it.reason)).collect();
+    let stopped = LeaveReason::NodeStopped;
+    assert_eq!(left, [("rtmp", LeaveReason::Disconnected), ("rtmp", stopped), ("hls", stopped)]);
+    assert_eq!(departures[2].viewer.label.as_deref(), Some("bob"));
 }

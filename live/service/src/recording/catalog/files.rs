@@ -17,7 +17,7 @@ use storage_io::disk;
 use storage_store::Redundancy;
 
 use super::{ClusterCatalog, io_error, peers::Request};
-use crate::{control::review_block, mint};
+use crate::{mint, withholding::withholds_recordings};
 
 type Answer<'a, T> = BoxFuture<'a, io::Result<T>>;
 
@@ -62,7 +62,7 @@ impl Catalog for ClusterCatalog {
 
     fn is_blocked<'a>(&'a self, stream: &'a str) -> Answer<'a, bool> {
         let stream = stream.into();
-        self.rows(move |rows| review_block(rows, stream).is_some()).boxed()
+        self.rows(move |rows| withholds_recordings(rows, stream)).boxed()
     }
 
     fn remove<'a>(&'a self, stored: &'a StoredFile) -> Answer<'a, ()> {
