@@ -396,6 +396,9 @@ extended("an operator forwards a stream, sees its viewers on all nodes and edges
   await operator.reads("2 watching · 2 by FLV");
   await operator.reads("RTMP from 127.0.0.1 · node 1 · h264 160×120");
   await operator.reads("\tlive\t", streamTable("Forwarding"));
+  await operator.reads("kb/s", streamTable("Reception"));
+  await operator.page.click(".stream .drawer summary");
+  await operator.reads("127.0.0.1", streamTable('"Who watches"'));
   assert.ok(!(await operator.text()).includes("-copy"), "the target's stream key is shown");
 
   await operator.submit("Ban", { Whom: "viewers at address", "Label or address": "127.0.0.1", Reason: "<b>spam</b>" });

@@ -14,11 +14,15 @@ import { type Column, Table } from "../kit/table";
 import { streamPath } from "./model";
 import { type StreamProps, viewerKinds } from "./parts";
 
+/** The choices of the form that ban the stream, each with whether that covers its recorded past. */
+const STREAM_KINDS = new Map([["", false], ["past", true]]);
+
 /** A stream, or with `viewer` or `address` some of its viewers. */
 interface Banned {
   stream: string;
   viewer?: string;
   address?: string;
+  coversRecordings?: boolean;
 }
 
 interface Ban extends Banned {
@@ -53,8 +57,9 @@ function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Pro
   const lengths: [string, string][] = [["1", t("anHour")], ...[1, 7, 90].map((count): [string, string] => [String(24 * count), t("dayCount", { count })])];
 
   const ban = async (value: (name: string) => string, form: HTMLFormElement) => {
-    const whom = value("kind") === "" ? { stream } : { stream, [value("kind")]: value("viewer") };
-    await api.ask("PUT", banPath(whom), { until: Date.now() + Number(value("hours")) * HOUR_MS, reason: value("reason") });
+    const coversRecordings = STREAM_KINDS.get(value("kind"));
+    const whom = coversRecordings === undefined ? { stream, [value("kind")]: value("viewer") } : { stream };
+    await api.ask("PUT", banPath(whom), { until: Date.now() + Number(value("hours")) * HOUR_MS, reason: value("reason"), coversRecordings });
     form.reset();
     setOfPublishers(false);
     await banned();
@@ -62,7 +67,9 @@ function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Pro
   return (
     <Form action={t("ban")} work={ban} say={say} needs="moderator">
       <Field label={t("whom")}>
-        <select name="kind" onChange={(event) => setOfPublishers(event.currentTarget.value === "")}>{options([...viewerKinds(), ["", t("streamsPublishers")]])}</select>
+        <select name="kind" onChange={(event) => setOfPublishers(STREAM_KINDS.has(event.currentTarget.value))}>
+          {options([...viewerKinds(), ["", t("streamsPublishers")], ["past", t("streamWithPast")]])}
+        </select>
       </Field>
       <Field label={t("labelOrAddress")}><input name="viewer" required disabled={isOfPublishers} autocapitalize="none" /></Field>
       <Field label={t("forHowLong")}><select name="hours">{options(lengths)}</select></Field>
@@ -77,7 +84,8 @@ function banPath({ stream, viewer, address }: Banned): string {
   return `${streamPath(stream)}/ban`;
 }
 
-function bannedText({ viewer, address }: Banned): string {
+function bannedText({ viewer, address, coversRecordings }: Banned): string {
+  if (coversRecordings) return t("streamWithPast");
   if (viewer !== undefined) return t("viewerNamed", { name: viewer });
   return address === undefined ? t("streamsPublishers") : t("viewersAt", { address });
 }

@@ -1,4 +1,4 @@
-// One stream, live or not: its publisher, viewers, bans, targets and failover.
+// One stream, live or not: its publisher, health, viewers, bans, targets and failover.
 
 import type { JSX } from "preact";
 import { t } from "../../words/console-tabs";
@@ -9,6 +9,7 @@ import { StateMark, word } from "../kit/states";
 import { type TabProps, usePolled } from "../kit/tab";
 import { Bans } from "./bans";
 import { Failover } from "./failover";
+import { Health } from "./health";
 import { type LiveStream, streamPath } from "./model";
 import { LOOKS, StreamButtons, sourceText, stateOf } from "./parts";
 import { Targets } from "./targets";
@@ -31,6 +32,7 @@ export function StreamView({ api, say, path: stream, range }: TabProps): JSX.Ele
       </header>
       <p class="about">{found && (live === undefined ? t("appliesWhenPublished") : aboutText(live))}</p>
       {faults !== "" && <p class="alarm">{faults}</p>}
+      {live?.live && <Health {...shared} shownFaults={live.faults ?? []} />}
       <Viewers {...shared} live={live} range={range} />
       <Targets {...shared} />
       <Failover {...shared} />

@@ -6,12 +6,14 @@ import { Chart } from "../kit/chart";
 import { Action, Field, Form, options } from "../kit/controls";
 import { short } from "../kit/format";
 import { withQuery } from "../kit/pages";
-import { Detail, facts } from "../kit/parts";
+import { Detail, Drawer, facts } from "../kit/parts";
 import { bounds, MINUTE_MS, type Range } from "../kit/range";
 import { usePolled } from "../kit/tab";
+import { hasRole } from "../operators/rights";
 import { peaks, summary } from "./history";
 import { type LiveStream, type Minute, streamPath } from "./model";
 import { type StreamProps, viewerKinds } from "./parts";
+import { ViewerList } from "./viewer_list";
 
 /** The history grows once a minute, and a day of it is large. */
 const HISTORY_EVERY_MS = 10_000;
@@ -46,6 +48,7 @@ export function Viewers({ api, say, stream, live, range }: StreamProps & { live:
           format={short}
         />
       )}
+      {hasRole("moderator") && <Drawer title={t("whoWatches")}><ViewerList api={api} say={say} stream={stream} /></Drawer>}
       <Form action={t("disconnectViewers")} work={disconnect} say={say} needs="moderator">
         <Field label={t("whom")}><select name="kind">{options(viewerKinds())}</select></Field>
         <Field label={t("labelOrAddress")}><input name="viewer" required autocapitalize="none" /></Field>
