@@ -30,5 +30,5 @@ pub use self::{
     record::{AssetRecord, StoredFile},
     search::{AssetList, Search, Term},
     service::{EmbedPage, Embedded, Library},
-    versions::check_version,
+    versions::{check_version, superseded as superseded_files},
 };

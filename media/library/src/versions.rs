@@ -1,6 +1,6 @@
 //! A transcode that an asset plays in place of its original, such as one with hidden faces. Pure.
 //!
-//! Nothing is deleted for it. Viewers get only the video, audio and images that descend from it.
+//! The original stays. Viewers get only the video, audio and images that descend from it.
 
 use std::collections::BTreeSet;
 
@@ -40,8 +40,9 @@ pub(crate) fn played<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
     files.iter().copied().rfind(|file| file.role == FileRole::Transcode && file.pinned)
 }
 
-/// The ids of the files that show what that transcode may hide.
-pub(crate) fn superseded(files: &[&AssetFile]) -> BTreeSet<String> {
+/// The ids of the files that show what the played transcode may hide.
+#[must_use]
+pub fn superseded(files: &[&AssetFile]) -> BTreeSet<String> {
     let Some(version) = played(files) else { return BTreeSet::new() };
     let mut descendants = BTreeSet::from([&version.id]);
     for file in files {
@@ -52,6 +53,12 @@ pub(crate) fn superseded(files: &[&AssetFile]) -> BTreeSet<String> {
 
     let others = files.iter().filter(|file| shows_video(file) && !descendants.contains(&file.id));
     others.map(|file| file.id.clone()).collect()
+}
+
+/// Whether viewers would go on getting a transcode through this file when the original plays again.
+pub(crate) const fn streams_transcode(file: &AssetFile) -> bool {
+    matches!(file.role, FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex)
+        && file.made_from.is_some()
 }
 
 const fn shows_video(file: &AssetFile) -> bool {
@@ -72,7 +79,7 @@ const fn shows_video(file: &AssetFile) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{AssetFile, FileRole, superseded};
+    use super::{AssetFile, FileRole, streams_transcode, superseded};
 
     #[test]
     fn only_what_descends_from_the_played_transcode_stays() {
@@ -97,5 +104,8 @@ mod tests {
 
         files[1].pinned = true;
         assert_eq!(Vec::from_iter(superseded(&files.each_ref())), ["cover", "late", "original"]);
+
+        let doomed = files.iter().filter(|file| streams_transcode(file));
+        assert_eq!(doomed.map(|file| file.id.as_str()).collect::<Vec<_>>(), ["sheet"]);
     }
 }

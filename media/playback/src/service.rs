@@ -211,6 +211,12 @@ impl Playback {
         self.segments.get(key, self.config.get().segment_cache_mib << 20, make).await
     }
 
+    /// Whether segments that are being made or sent hold over half of what the cache leaves them.
+    pub(crate) fn is_short_of_memory(&self) -> bool {
+        let cache_kib = self.config.get().segment_cache_mib << 10;
+        self.segment_kib.available_permits() < SEGMENTS_KIB_MAX.saturating_sub(cache_kib) / 2
+    }
+
     fn source(&self, stored: &StoredFile) -> Source {
         Source::Blob(self.blobs.clone(), stored.blob.clone())
     }

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use storage_formats::MediaType;
 
 use super::assets::change;
-use crate::{AssetEdit, AssetRecord, Change, Library, StoredFile, check_version};
+use crate::{AssetEdit, AssetRecord, Change, Library, StoredFile, check_version, versions};
 
 const COVER_BYTES_MAX: usize = 10 << 20;
 const PLAYED: &str = "/v1/assets/{id}/played";
@@ -163,7 +163,11 @@ async fn delete_played(
     request: LibraryRequest,
 ) -> Result<Response, Error> {
     let record = library.find_to_edit(request.caller.require(Right::Write)?, &id).await?;
-    let changes = unpinning(&record, FileRole::Transcode);
+    let mut changes = unpinning(&record, FileRole::Transcode);
+    if record.played_version().is_some() {
+        let streamed = record.files.iter().filter(|it| versions::streams_transcode(&it.file));
+        changes.extend(streamed.map(removal));
+    }
     change(&library, &request.parts.headers, &record.asset, changes).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -108,7 +108,8 @@ impl Slates {
 
         // A library may keep only the files that play.
         let playable = || asset.files.iter().find(|stored| stored.file.playable);
-        let file = named.or_else(|| asset.originals().next().or_else(playable).cloned());
+        let shown = asset.played_version().or_else(|| asset.originals().next()).or_else(playable);
+        let file = named.or_else(|| shown.cloned());
         file.ok_or_else(|| NodeError::new(ErrorCode::FileNotFound, "the asset has no file yet"))
     }
 

@@ -66,7 +66,18 @@ pub(super) async fn part(
     let media_type = if stream.track.is_video() { "video/mp4" } else { "audio/mp4" };
     let etag = format!("\"{}-{name}-{part}\"", stored.file.id);
     let count = |sent| viewer.meter.count_sent(sent, (bytes.len() as u64, duration_ms));
-    Ok(viewer.cached(MEDIA_AGE_S_MAX, ranged(&headers, &bytes, media_type, &etag, count)?))
+    let mut response = ranged(&headers, &bytes, media_type, &etag, count)?;
+    if response.status().is_success() && playback.is_short_of_memory() {
+        response = without_length(response);
+    }
+    Ok(viewer.cached(MEDIA_AGE_S_MAX, response))
+}
+
+/// A reader that pauses keeps its segment in memory. The gateway waits minutes for it if the
+/// response has a known length, and otherwise only seconds.
+fn without_length(mut response: Response) -> Response {
+    response.headers_mut().remove(header::CONTENT_LENGTH);
+    response.map(|body| Body::from_stream(body.into_data_stream()))
 }
 
 /// What a segment adds to the duration in the statistics: audio beside video adds nothing.
@@ -140,4 +151,22 @@ fn ranged(
     };
     response.headers_mut().insert(header::ETAG, etag.try_into().map_err(|_| Error::Internal)?);
     Ok(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::HttpBody as _;
+
+    use super::{Bytes, HeaderMap, header, ranged, without_length};
+
+    #[test]
+    fn a_segment_that_must_be_read_soon_shows_its_length_nowhere() {
+        let segment = Bytes::from_static(b"segment");
+        let response = ranged(&HeaderMap::new(), &segment, "video/mp4", "\"tag\"", |_| {}).unwrap();
+        assert_eq!(response.body().size_hint().exact(), Some(7));
+
+        let response = without_length(response);
+        assert_eq!(response.body().size_hint().exact(), None);
+        assert!(!response.headers().contains_key(header::CONTENT_LENGTH));
+    }
 }

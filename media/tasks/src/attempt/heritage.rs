@@ -18,7 +18,11 @@ use media_sandbox::Workspace;
 use media_steps::Cut;
 use proto::error::ErrorCode;
 
-use super::{Attempt, keep::Results, written};
+use super::{
+    Attempt,
+    keep::{self, Results},
+    written,
+};
 use crate::{
     rules::spec::{StepSpec, TaskSpec},
     store::Stored,
@@ -53,6 +57,8 @@ pub(super) struct Heritage {
     ancestors: BTreeMap<Option<MediaInput>, Ancestor>,
     /// What the step's input holds, if it is from outside.
     outside: Option<MediaInfo>,
+    /// The id of the asset that another step may make of the task's input from outside.
+    adopted: String,
 }
 
 /// The same track in the ancestors that have it.
@@ -74,7 +80,7 @@ impl Heritage {
             _ => Vec::new(),
         };
 
-        let mut heritage = Self::default();
+        let mut heritage = Self { adopted: keep::adopted_asset(task, None), ..Self::default() };
         for input in inputs {
             if heritage.ancestors.contains_key(&input) {
                 continue;
@@ -88,7 +94,27 @@ impl Heritage {
             }
             heritage.ancestors.extend(found.map(|ancestor| (input, ancestor)));
         }
+        heritage.find_adopted(attempt).await?;
         Ok(heritage)
+    }
+
+    /// Lets the asset that another step has made of an input from outside stand for that input.
+    async fn find_adopted(&mut self, attempt: &Attempt) -> Result<(), Fault> {
+        let Some(info) = self.outside.as_ref().filter(|_| !self.ancestors.contains_key(&None))
+        else {
+            return Ok(());
+        };
+
+        attempt.tasks.until_current().await?;
+        match attempt.tasks.parts.library.record(&self.adopted).await {
+            Ok(record) => {
+                let has_same_times = fits(&record, info);
+                self.ancestors.insert(None, Ancestor { record, has_same_times });
+                Ok(())
+            }
+            Err(error) if error.code == ErrorCode::AssetNotFound => Ok(()),
+            Err(error) => Err(error.into()),
+        }
     }
 
     /// Passes everything on to the heirs among `results`, as it is by now.
@@ -109,6 +135,7 @@ impl Heritage {
         }
 
         self.refresh(attempt).await?;
+        self.find_adopted(attempt).await?;
         self.protect(&heirs, results);
         let mut files_left = TRACK_FILES_MAX;
         let mut left_behind = Vec::new();
@@ -185,16 +212,12 @@ impl Heritage {
         }
     }
 
-    /// The tracks that viewers get. The chosen subtitles are first, and so stay the chosen ones.
+    /// The tracks that viewers get. They keep their order and pins, so the same ones are chosen.
     fn tracks(&self) -> Vec<TrackSources<'_>> {
         let mut tracks: Vec<TrackSources<'_>> = Vec::new();
         for (input, ancestor) in &self.ancestors {
             let record = &ancestor.record;
-            let chosen = record.chosen_subtitles().map(|stored| &stored.file.id);
-            let mut offered = record.offered_subtitles();
-            offered.sort_by_key(|stored| Some(&stored.file.id) != chosen);
-
-            for stored in offered.into_iter().chain(record.chosen_chapters()) {
+            for stored in record.offered_subtitles().into_iter().chain(record.chosen_chapters()) {
                 let is_same = |other: &AssetFile| {
                     other.role == stored.file.role
                         && (other.role == FileRole::Chapters
@@ -222,7 +245,9 @@ impl Heritage {
                 tracks.join(", ")
             ));
         }
-        if self.ancestors.is_empty() && self.outside.iter().any(|it| !it.subtitles.is_empty()) {
+        // Only its preparation gives an asset the text tracks of its file.
+        let is_prepared = self.records().any(|record| record.asset.info.is_some());
+        if !is_prepared && self.outside.iter().any(|it| !it.subtitles.is_empty()) {
             let advice = "make an asset of it first";
             warnings.push(format!("the text tracks of the input are left behind; {advice}"));
         }

@@ -21,6 +21,8 @@ pub(super) struct Input {
     pub(super) asset: Option<String>,
     /// The id of the file of that asset, if it is a transcode.
     pub(super) transcode: Option<String>,
+    /// Whether the task names the asset, and so whichever file that plays.
+    pub(super) is_named_by_asset: bool,
 }
 
 /// What a later step reads of an earlier one's results.
@@ -64,7 +66,8 @@ impl Attempt {
         let asset = stored.as_ref().map(|stored| stored.asset.clone());
         let transcode =
             stored.filter(|it| it.file.role == FileRole::Transcode).map(|it| it.file.id);
-        Ok(Input { file: self.download(&origin).await?, name, asset, transcode })
+        let is_named_by_asset = matches!(input, MediaInput::Asset(_));
+        Ok(Input { file: self.download(&origin).await?, name, asset, transcode, is_named_by_asset })
     }
 
     /// A further file of an asset, under the asset's name.
@@ -75,7 +78,7 @@ impl Attempt {
     ) -> Result<Input, Fault> {
         let file = self.download(&Origin::Blob(stored.blob.clone())).await?;
         let asset = Some(record.asset.id.clone());
-        Ok(Input { file, name: name_of(record), asset, transcode: None })
+        Ok(Input { file, name: name_of(record), asset, transcode: None, is_named_by_asset: false })
     }
 
     pub(super) async fn download(&self, origin: &Origin) -> Result<Download, Fault> {

@@ -13,6 +13,7 @@ use media_model::{
     step::Step,
     summary::Summary,
     task::StepFile,
+    track::TrackOrigin,
 };
 use media_steps::{MadeFile, StepOutcome};
 use proto::error::ErrorCode;
@@ -40,6 +41,8 @@ pub(super) struct Results {
     pub(super) effects: Effects,
     /// The asset whose earlier files these replace or yield to, if they are of a kind that does.
     replacing: Option<String>,
+    /// Whether its transcode plays only if that asset still plays what the step has read.
+    yields_to_other_version: bool,
     /// The assets that it makes of stretches of its inputs.
     pub(super) heirs: Vec<Heir>,
     ancestry: Ancestry,
@@ -70,7 +73,7 @@ impl Results {
         attempt: &Attempt,
         info: Option<&MediaInfo>,
     ) -> Result<(), Fault> {
-        let Self { made, mut effects, replacing, ancestry, .. } = self;
+        let Self { made, mut effects, replacing, yields_to_other_version, ancestry, .. } = self;
         // Only now, because a source may have been blocked during hours of encoding.
         let inheritance = ancestry.inheritance(attempt, &effects.library).await?;
         effects.library.extend(inheritance);
@@ -81,6 +84,11 @@ impl Results {
             if let Some(asset) = &replacing
                 && let Ok(record) = attempt.tasks.parts.library.record(asset).await
             {
+                if yields_to_other_version {
+                    let played = record.played_version().map(|stored| stored.file.id.as_str());
+                    let new = added_files(&mut effects, asset);
+                    made.warnings.extend(tracks::unpin_outdated(played, new));
+                }
                 let new: Vec<_> = added_files(&mut effects, asset).map(|file| &*file).collect();
                 made.warnings.extend(tracks::warnings(&record.descriptions(), &new));
                 let removals = removals(&record, &new);
@@ -153,7 +161,10 @@ impl Results {
     }
 
     /// Lets an asset that holds `whole` play the transcode among its new files.
-    fn play(&mut self, asset: &str, whole: &MediaInfo) -> Result<(), Fault> {
+    fn play(&mut self, asset: &str, input: &Input, whole: &MediaInfo) -> Result<(), Fault> {
+        self.replacing = Some(asset.to_owned());
+        self.yields_to_other_version = input.is_named_by_asset;
+
         let mut files =
             added_files(&mut self.effects, asset).skip_while(|it| it.role != FileRole::Transcode);
         let Some(version) = files.next() else { return Ok(()) };
@@ -315,6 +326,12 @@ pub(super) async fn made(
         return Ok(results);
     }
     let asset = results.owner(attempt, task, step, (input, info)).await?;
+    let has_no_cues = matches!(step.step, Step::Subtitles(_)) && results.made.found.cues == Some(0);
+    if has_no_cues && has_earlier_transcript(attempt, &asset).await {
+        // Even beside the earlier track, an empty one would be offered and chosen as the newer.
+        results.made.warnings.push("nothing is stored, and the earlier subtitles stay".into());
+        return Ok(results);
+    }
     results.add(attempt, &asset, &files).await?;
     for file in added_files(&mut results.effects, &asset) {
         file.method = tracks::method(&step.step, file);
@@ -323,12 +340,21 @@ pub(super) async fn made(
         // The input may be a file that shows only a part of the asset.
         let record = attempt.tasks.parts.library.record(&asset).await.ok();
         let whole = record.and_then(|record| record.asset.info);
-        results.play(&asset, whole.as_ref().unwrap_or(info))?;
+        results.play(&asset, input, whole.as_ref().unwrap_or(info))?;
     }
     if let Some(encryption) = step.encryption().cloned() {
         results.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
     }
     Ok(results)
+}
+
+/// Whether another task has made subtitles for an asset.
+async fn has_earlier_transcript(attempt: &Attempt, asset: &str) -> bool {
+    let Ok(record) = attempt.tasks.parts.library.record(asset).await else { return false };
+    record.files_of(FileRole::Subtitles).any(|stored| {
+        stored.file.track_origin() == TrackOrigin::Machine
+            && stored.file.task.as_ref() != Some(&attempt.task)
+    })
 }
 
 /// The id of an asset that a task makes, which is the same in every attempt.
@@ -371,8 +397,7 @@ fn added_files<'a>(
 /// Removes the files that `new` ones replace, unless the asset has changed since it was read.
 fn removals(record: &AssetRecord, new: &[&AssetFile]) -> Vec<Change> {
     let (asset, version) = (&record.asset.id, record.asset.version);
-    let old = record.files.iter().map(|stored| &stored.file);
-    let replaced = old.filter(|old| new.iter().any(|new| tracks::replaces(new, old)));
+    let replaced = tracks::replaced(&record.descriptions(), new).into_iter();
     let removals =
         replaced.map(|old| Change::RemoveFile { asset: asset.clone(), file: old.id.clone() });
     [Change::RequireVersion { asset: asset.clone(), version }].into_iter().chain(removals).collect()

@@ -31,8 +31,10 @@ pub(super) async fn perform(
     let asset = results.owner(attempt, task, step, (input, &work.source.info)).await?;
     results.add(attempt, &asset, &evidence).await?;
 
-    // One file of an asset says nothing of the others, so it cannot clear the asset.
+    // One file of an asset says nothing of the others, so it cannot clear the asset. That holds
+    // for a played transcode too, because the original may play again.
     let is_whole = !matches!(named, MediaInput::File(_))
+        && input.transcode.is_none()
         && !is_outranked(attempt, task, &asset, report.verdict).await?;
     let task = Some(task.id.clone());
     results.effects.library.push(Change::Review { asset, report: report.clone(), task, is_whole });

@@ -1,5 +1,6 @@
 //! Which of an asset's files those of a step replace, and which tracks go before its own. Pure.
 
+use media_library::superseded_files;
 use media_model::{
     asset::{AssetFile, FileRole},
     step::Step,
@@ -26,7 +27,7 @@ pub(super) fn has_rivals(file: &AssetFile) -> bool {
 
 /// An asset has one set of renditions, one of sprites, and one summary in each language. A machine
 /// replaces only a machine's tracks, and none that is pinned.
-pub(super) fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
+fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
     let is_of_machines = [new, old].iter().all(|it| it.track_origin() == TrackOrigin::Machine);
     let has_same_language = !new.language.is_empty() && old.language == new.language;
     // Its language may have been detected wrongly.
@@ -45,6 +46,32 @@ pub(super) fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
         }
 }
 
+/// The `old` files that go when `new` ones come. One that viewers do not get, because of the played
+/// version, replaces none that they get.
+pub(super) fn replaced<'a>(old: &[&'a AssetFile], new: &[&AssetFile]) -> Vec<&'a AssetFile> {
+    let superseded = superseded_files(&[old, new].concat());
+    let is_shown = |file: &AssetFile| !superseded.contains(&file.id);
+    let is_replaced = |old: &AssetFile| {
+        new.iter().any(|new| replaces(new, old) && (is_shown(new) || !is_shown(old)))
+    };
+    old.iter().copied().filter(|old| is_replaced(old)).collect()
+}
+
+/// Keeps a new transcode from playing unless it was made from the version that is `played` by now,
+/// which may hide what it shows. Returns the warning.
+pub(super) fn unpin_outdated<'a>(
+    played: Option<&str>,
+    mut new: impl Iterator<Item = &'a mut AssetFile>,
+) -> Option<String> {
+    let version = new.find(|file| file.role == FileRole::Transcode && file.pinned)?;
+    if version.made_from.as_deref() == played {
+        return None;
+    }
+
+    version.pinned = false;
+    Some("the transcode is stored but not played: the asset plays another version by now".into())
+}
+
 /// What the caller should know when `new` files join the `old` ones of an asset.
 pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
     let (replaced, kept): (Vec<&AssetFile>, Vec<&AssetFile>) =
@@ -53,6 +80,12 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
     let offered = track::offered_subtitles(&all);
 
     let mut warnings = Vec::new();
+    let superseded = superseded_files(&[old, new].concat());
+    if new.iter().any(|file| has_rivals(file) && superseded.contains(&file.id)) {
+        let reason = "they are not made from the transcode that the asset plays";
+        warnings.push(format!("viewers do not get the new files: {reason}"));
+    }
+
     for file in new {
         let language = file.track_language();
         let (subject, shown) = match file.role {
@@ -88,7 +121,9 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{AssetFile, FileRole, TrackMethod, TrackOrigin, replaces, warnings};
+    use super::{
+        AssetFile, FileRole, TrackMethod, TrackOrigin, replaced, replaces, unpin_outdated, warnings,
+    };
 
     fn transcript(task: &str, language: &str) -> AssetFile {
         AssetFile {
@@ -98,6 +133,46 @@ mod tests {
             method: Some(TrackMethod::Speech),
             task: Some(task.into()),
             ..AssetFile::default()
+        }
+    }
+
+    fn video(id: &str, role: FileRole, made_from: Option<&str>) -> AssetFile {
+        AssetFile {
+            id: id.into(),
+            role,
+            made_from: made_from.map(String::from),
+            pinned: role == FileRole::Transcode,
+            ..AssetFile::default()
+        }
+    }
+
+    #[test]
+    fn late_renditions_of_the_original_leave_those_of_the_played_version() {
+        let version = video("erased", FileRole::Transcode, None);
+        let shown = video("shown", FileRole::Rendition, Some("erased"));
+        let hidden = video("hidden", FileRole::Rendition, None);
+        let old = [&version, &shown, &hidden];
+
+        let late = video("late", FileRole::Rendition, None);
+        assert_eq!(replaced(&old, &[&late]), [&hidden]);
+        assert!(warnings(&old, &[&late]).concat().starts_with("viewers do not get"));
+
+        let fresh = video("fresh", FileRole::Rendition, Some("erased"));
+        assert_eq!(replaced(&old, &[&fresh]), [&shown, &hidden]);
+        assert!(warnings(&old, &[&fresh]).is_empty());
+    }
+
+    #[test]
+    fn a_transcode_plays_only_if_its_source_still_does() {
+        for (made_from, played, is_played) in [
+            (None, None, true),
+            (Some("erased"), Some("erased"), true),
+            (None, Some("erased"), false),
+            (Some("erased"), None, false),
+        ] {
+            let mut version = video("new", FileRole::Transcode, made_from);
+            let warning = unpin_outdated(played, std::iter::once(&mut version));
+            assert_eq!((version.pinned, warning.is_none()), (is_played, is_played));
         }
     }
 
