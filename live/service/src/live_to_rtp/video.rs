@@ -136,7 +136,10 @@ impl VideoRoute {
         let frames = self.backlog.frames.iter().cloned().map(Unit::Frame);
         let backlog: Vec<Unit> = self.config_unit().into_iter().chain(frames).collect();
         self.transcoder.start(&["pictures", &from_us], &backlog);
-        self.awaits_keyframe = self.backlog.frames.is_empty();
+        // After a refusal, unusual video is sent as it is, and the backlog is of no use to viewers.
+        if self.is_transcoded() {
+            self.awaits_keyframe = self.backlog.frames.is_empty();
+        }
     }
 
     /// After a frame that the transcoder had no room for, it gets none until the next key frame:
