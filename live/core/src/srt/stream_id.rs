@@ -7,9 +7,9 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use super::rejection::Rejection;
 
-/// Begin an id that is a list of `key=value`. Some encoders need `%23` for `#` in their URL, and
-/// others pass it on as it is.
-const LIST_PREFIXES: [&str; 2] = ["#!::", "%23!::"];
+/// The characters that begin an id that is a list of `key=value`, and their escapes. Some encoders
+/// need escapes in their URL, and others pass them on as they are.
+const LIST_PREFIX: [(char, &str); 4] = [('#', "%23"), ('!', "%21"), (':', "%3A"), (':', "%3A")];
 /// Begin MediaMTX's ids.
 const PUBLISH_PREFIX: &str = "publish:";
 const READ_PREFIX: &str = "read:";
@@ -48,7 +48,7 @@ impl FromStr for StreamId {
         let id = if has_structure { unescape_separators(id).into() } else { decode(id)? };
         let id = id.trim();
 
-        let parsed = if let Some(list) = LIST_PREFIXES.iter().find_map(|it| id.strip_prefix(it)) {
+        let parsed = if let Some(list) = strip_list_prefix(id) {
             Self::of_list(list)?
         } else if let Some(fields) = id.strip_prefix(PUBLISH_PREFIX) {
             Self::of_mediamtx(fields)?
@@ -135,6 +135,15 @@ impl StreamId {
     }
 }
 
+fn strip_list_prefix(id: &str) -> Option<&str> {
+    LIST_PREFIX.into_iter().try_fold(id, |unread, (plain, escape)| {
+        unread.strip_prefix(plain).or_else(|| {
+            let (start, rest) = unread.split_at_checked(escape.len())?;
+            start.eq_ignore_ascii_case(escape).then_some(rest)
+        })
+    })
+}
+
 /// The path in SRS 4's `h=APP/NAME` or `h=HOST/APP/NAME`; `None`: it is only a host.
 fn path_in_host(value: &str) -> Option<&str> {
     let (path, _query) = value.split_once('?').unwrap_or((value, ""));
@@ -193,6 +202,9 @@ mod tests {
         for id in [
             "#!::h=live.example,r=live/show,txSecret=ab,txTime=1F",
             "%23!::h=live.example,r=live/show,txSecret=ab,txTime=1F",
+            "%23%21::r=live/show,m=publish,txSecret=ab,txTime=1F",
+            "%23%21%3A%3Ar=live/show,txSecret=ab,txTime=1F",
+            "#%21%3a:m=publish,r=live/show,txSecret=ab,txTime=1F",
             "%23%21%3A%3Ar%3Dlive%2Fshow%2CtxSecret%3Dab%2CtxTime%3D1F",
             "#!::txSecret=ab,m=publish,t=stream,txTime=1F,r=live/show",
             "#!::r=live/show?txSecret=ab&txTime=1F,m=publish",
@@ -249,7 +261,12 @@ mod tests {
 
     #[test]
     fn playback_and_ids_without_a_stream_are_rejected() {
-        for id in ["#!::r=live/show,m=request", "read:show", "play/live/show"] {
+        for id in [
+            "#!::r=live/show,m=request",
+            "%23%21::m=request,r=live/show",
+            "read:show",
+            "play/live/show",
+        ] {
             assert_eq!(parse(id), Err(Rejection::Playback), "{id}");
         }
         for id in ["", "#!::h=a", "#!::r=a,t=file", "a,b", "a%0Ab", "%FF", "publish:", "srt://a"] {

@@ -193,8 +193,22 @@ async fn report(
         if Instant::now() >= counts_from {
             report.audiences = state.registry.sample_audiences();
         }
-        let message = wire::encode(&(report, viewer_report(state, answer)));
+        let mut unsent = UnsentReport { state, viewers: viewer_report(state, answer) };
+        let message = wire::encode(&(report, &unsent.viewers));
         sink.send(Message::Binary(message)).await.map_err(Box::new)?;
+        unsent.viewers.departures.clear();
+    }
+}
+
+/// Keeps departures for the next link, if this one fails or is given up while they are being sent.
+struct UnsentReport<'a> {
+    state: &'a UplinkState,
+    viewers: ViewerReport,
+}
+
+impl Drop for UnsentReport<'_> {
+    fn drop(&mut self) {
+        self.state.registry.add_departures(std::mem::take(&mut self.viewers.departures));
     }
 }
 

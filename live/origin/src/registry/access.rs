@@ -61,8 +61,10 @@ impl StreamRegistry {
         if ruled.is_none() && !self.reviews_publishers() {
             return Err(unknown_app());
         }
+        // By the client's own name: a rule would make a public name of a key.
+        let of_key = self.stream_of_key(visit.stream).await;
         let visit = &AccessRequest { stream: ruled.as_deref().unwrap_or(visit.stream), ..*visit };
-        let requested = self.authorized_stream(visit).await?;
+        let requested = self.authorized_stream(visit, of_key)?;
         self.check_publisher_ban(&requested)?;
 
         // The back end sees the stream of a key, and never the key.
@@ -80,11 +82,12 @@ impl StreamRegistry {
     }
 
     /// The stream that a publisher's signature or key is good for.
-    async fn authorized_stream(
+    fn authorized_stream(
         &self,
         visit: &AccessRequest<'_>,
+        of_key: Option<StreamName>,
     ) -> Result<StreamName, StreamError> {
-        let Some(name) = self.stream_of_key(visit.stream).await else {
+        let Some(name) = of_key else {
             self.check(visit)?;
             return Ok(visit.stream.into());
         };

@@ -17,7 +17,7 @@ use live_core::{
     gop_cache::GopCache,
     media::{AudioCodec, VideoCodec},
     name_rules::OutputChoice,
-    url_signing::AccessRequest,
+    url_signing::{AccessRequest, Protocol},
 };
 use parking_lot::Mutex;
 use proto::{id::StreamName, time::Instant};
@@ -39,7 +39,7 @@ pub struct PublisherSource {
     pub protocol: &'static str,
     /// An encoder's address.
     pub address: Option<IpAddr>,
-    /// The query of an encoder's URL, without its signature.
+    /// The query of an encoder's URL, without its signature and the password of an SRT stream id.
     pub query: String,
     /// What the back end has said about recording and forwarding. `None`: the stream is made from
     /// a request that names its own outputs, and no rule applies to it.
@@ -64,7 +64,7 @@ impl PublisherSource {
     #[must_use]
     pub fn of(request: &AccessRequest<'_>) -> Self {
         let mut query = String::new();
-        for parameter in request.parameters() {
+        for parameter in request.parameters().filter(|it| !is_srt_password(request, it)) {
             if query.len() + parameter.len() <= QUERY_BYTES_MAX {
                 query.push_str(parameter);
                 query.push('&');
@@ -75,6 +75,13 @@ impl PublisherSource {
         let outputs = Some(OutputChoice::NONE);
         Self { protocol: request.protocol.name(), address: request.address, query, outputs }
     }
+}
+
+/// MediaMTX's stream ids have a password as `pass`, or as `s` beside the user `u`.
+fn is_srt_password(request: &AccessRequest<'_>, parameter: &str) -> bool {
+    let has_user = || request.parameters().any(|other| other.starts_with("u="));
+    request.protocol == Protocol::Srt
+        && (parameter.starts_with("pass=") || (parameter.starts_with("s=") && has_user()))
 }
 
 /// What a publisher sends.
@@ -352,7 +359,7 @@ mod tests {
     use bytes::Bytes;
     use live_core::{
         media::{AudioConfig, Frame, Time, Unit},
-        url_signing::{Action, Protocol},
+        url_signing::Action,
     };
     use proto::media::MediaKind;
 
@@ -453,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn a_source_has_the_whole_parameters_that_fit_and_no_signature() {
+    fn a_source_has_the_whole_parameters_that_fit_and_no_secret() {
         let query = format!("txSecret=a&user=ada&long={}&txTime=b&c=d", "x".repeat(1_020));
         let request = AccessRequest {
             action: Action::Push,
@@ -465,5 +472,9 @@ mod tests {
             address: None,
         };
         assert_eq!(PublisherSource::of(&request).query, "user=ada&c=d");
+
+        for (query, kept) in [("user=a&pass=b", "user=a"), ("s=b&u=a", "u=a"), ("s=1", "s=1")] {
+            assert_eq!(PublisherSource::of(&AccessRequest { query, ..request }).query, kept);
+        }
     }
 }

@@ -70,7 +70,8 @@ struct Decider {
 /// A stream of an encoder or a pull that is published here, or was a moment ago.
 #[derive(Default)]
 struct KnownStream {
-    choice: OutputChoice,
+    /// `None`: no encoder has been on air here, or its node has not answered.
+    choice: Option<OutputChoice>,
     /// The input on another node that was last asked about, and when.
     asked: Option<(Input, Instant)>,
     gone_since: Option<Instant>,
@@ -131,7 +132,7 @@ impl Decider {
             match (source.map(|source| source.outputs), on_air) {
                 (Some(Some(choice)), _) => {
                     let stream = self.streams.entry(name).or_default();
-                    stream.choice = choice;
+                    stream.choice = Some(choice);
                     stream.asked = None;
                 }
                 (Some(None), _) => _ = self.streams.remove(&name),
@@ -157,15 +158,19 @@ impl Decider {
         for ((name, input), answer) in unknown.into_iter().zip(answers) {
             let stream = self.streams.entry(name).or_default();
             stream.asked = Some((input, Instant::now()));
-            if let Some(choice) = answer {
-                stream.choice = choice;
+            if answer.is_some() {
+                stream.choice = answer;
             }
         }
     }
 
     fn decide(&mut self, rules: &[OutputRule]) {
+        // An answer that is not known here may have exempted the stream from the rules.
+        let assumed = (!self.registry.reviews_publishers()).then_some(OutputChoice::NONE);
         let resolve = |(name, stream): (&StreamName, &KnownStream)| {
-            (name.clone(), stream.choice.resolve(rules, name.as_str()))
+            let choice = stream.choice.as_ref().or(assumed.as_ref());
+            let outputs = choice.map(|choice| choice.resolve(rules, name.as_str()));
+            (name.clone(), outputs.unwrap_or_default())
         };
         let mut decided: OutputsByStream = self.streams.iter().map(resolve).collect();
         self.limit_recordings(&mut decided);

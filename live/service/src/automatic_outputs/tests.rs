@@ -1,12 +1,16 @@
 //! Tests of the decision. The end-to-end tests record and push by it.
 
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
 use live_core::{
     failover::{Input, Source},
     name_rules::{OutputChoice, OutputRule},
+    url_signing::{AccessRequest, Action},
 };
 use live_origin::{
     StreamRegistry,
-    registry::{Publisher, PublisherSource},
+    registry::{BackEnd, Grant, Publisher, PublisherSource, Verdict},
 };
 use mesh::{MemoryNetwork, Mesh};
 use platform_auth::Reloadable;
@@ -54,6 +58,31 @@ async fn a_rule_or_an_answer_records_encoders_but_no_egress_and_no_input_of_a_fa
     switcher.switched(Source::Input(Input::Backup));
 
     until_recorded(&mut decision, &["cam1", "show"]).await;
+}
+
+struct AllowingBackEnd;
+
+impl BackEnd for AllowingBackEnd {
+    fn reviews(&self, _: Action) -> bool {
+        true
+    }
+
+    fn ask<'a>(&'a self, _: &'a AccessRequest<'a>) -> BoxFuture<'a, Verdict> {
+        Box::pin(async { Verdict::Allowed(Grant::default()) })
+    }
+}
+
+#[tokio::test]
+async fn no_rule_applies_while_the_answer_about_a_stream_is_unknown() {
+    let registry = new_registry();
+    registry.set_back_end(Arc::new(AllowingBackEnd));
+    let mut decision = record_cameras(&registry, 10);
+
+    let switcher = registry.publish_as(&"cam1".into()).unwrap();
+    switcher.switched(Source::Slate);
+    let _answered = publish(&registry, "cam2", None);
+
+    until_recorded(&mut decision, &["cam2"]).await;
 }
 
 #[tokio::test]

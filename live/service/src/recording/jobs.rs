@@ -150,13 +150,18 @@ impl RecordingJobs {
         Ok(before.is_none())
     }
 
-    /// Ends a recording; a file on this node is finished on return. `false`: there was none.
+    /// Withdraws the request to record; a file on this node is finished on return, unless the
+    /// stream is also recorded without a request. `false`: there was none.
     pub(super) async fn end(&self, stream: &str) -> Result<bool, Error> {
         let before = self.jobs.submit(&jobs::remove::<RecordingJob>(stream)).await?;
         self.reconcile().await;
         if automatic::job(&self.log, stream).is_some() {
-            let message = "the stream is still recorded, by live.outputs or by the back end's \
-                           answer; that ends with its publisher";
+            // The recording goes on without the request, so there is no end to wait for.
+            if before.is_some() {
+                return Ok(true);
+            }
+            let message = "the stream is recorded by live.outputs or by the back end's answer; \
+                           that ends with its publisher";
             return Err(NodeError::new(ErrorCode::StreamBusy, message).into());
         }
 

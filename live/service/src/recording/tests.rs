@@ -106,6 +106,8 @@ async fn a_recording_without_a_request_has_a_job_only_while_it_runs() {
     until("it is leased", || node.jobs.job("show").is_some_and(|job| job.lease().is_some())).await;
     assert_eq!(node.jobs.streams(), ["show".into()]);
     assert!(node.jobs.end("show").await.is_err(), "it cannot be ended, and says so");
+    assert!(node.jobs.begin("show", None).await.unwrap());
+    assert!(node.jobs.end("show").await.unwrap(), "a request beside it can be withdrawn");
 
     node.automatic.send_replace(OutputsByStream::new());
     let event = within("the file's end", node.events.recv()).await;

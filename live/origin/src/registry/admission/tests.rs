@@ -210,6 +210,17 @@ async fn a_signature_is_for_the_name_that_the_rule_of_an_application_gives() {
 }
 
 #[tokio::test]
+async fn a_key_selects_its_stream_whatever_the_rule_of_its_application() {
+    let applications = vec![ApplicationRule { name: "tv".into(), stream: "tv.{stream}".into() }];
+    let registry = StreamRegistry::new(Config { applications, ..Config::default() });
+    registry.set_access(StreamAccess::clone(&open_registry().access()));
+    registry.set_keys([("k3y".to_owned(), "show".into())].into());
+
+    let publisher = registry.publish(&in_app("tv", push("k3y", ""))).await.unwrap();
+    assert_eq!(publisher.name().as_str(), "show");
+}
+
+#[tokio::test]
 async fn an_application_without_a_rule_needs_a_stream_from_the_back_end() {
     let (registry, _) = reviewed_registry();
 
