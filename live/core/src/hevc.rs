@@ -1,8 +1,6 @@
 //! Minimal HEVC parsing (ITU-T H.265) for passthrough: the configuration record, resolution and
 //! key frame detection.
 
-use std::collections::BTreeMap;
-
 use bytes::{BufMut as _, Bytes, BytesMut};
 
 use crate::{
@@ -21,63 +19,66 @@ const RECORD_HEAD: usize = 22;
 const SPS_BYTES_MAX: usize = 2_048;
 const SIDE_MAX: u32 = 16_888;
 
-/// The latest parameter sets of a stream that carries them between its frames.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ParameterSets {
-    /// By type and number, of which there are 16, 16 and 64.
-    sets: BTreeMap<(u8, u32), Bytes>,
+/// The configuration with its record `hvcC`, which the first SPS describes. `None`: a type of set
+/// is missing.
+pub(crate) fn video_config(vps: &[Bytes], sps: &[Bytes], pps: &[Bytes]) -> Option<VideoConfig> {
+    let arrays = [(VPS, vps), (SPS, sps), (PPS, pps)];
+    let sps = Sps::read(sps.first()?)?;
+
+    let mut record = BytesMut::new();
+    record.put_u8(1);
+    record.put_slice(&sps.profile_tier_level);
+    // Nothing is promised about segmentation, parallelism and, further on, the frame rate.
+    record.put_slice(&[0xF0, 0, 0xFC]);
+    record.put_slice(&[0xFC | sps.chroma, 0xF8 | sps.luma_depth, 0xF8 | sps.chroma_depth, 0, 0]);
+    // The last two bits say that NAL units are behind lengths of 4 bytes.
+    record.put_u8((sps.upper_layers + 1) << 3 | u8::from(sps.is_nested) << 2 | 3);
+
+    record.put_u8(3);
+    for (nal_type, sets) in arrays {
+        // The high bit says that the array is complete, as the sample entry `hvc1` requires.
+        record.put_u8(0x80 | nal_type);
+        record.put_u16(u16::try_from(sets.len()).ok().filter(|count| *count > 0)?);
+        for set in sets {
+            record.put_u16(u16::try_from(set.len()).ok()?);
+            record.put_slice(set);
+        }
+    }
+
+    let Sps { width, height, .. } = sps;
+    Some(VideoConfig { codec: VideoCodec::Hevc, record: record.freeze(), width, height })
 }
 
-impl ParameterSets {
-    /// Replaces the set that has the type and the number of this one. Ignores what is unreadable,
-    /// or for a layer above the base layer.
-    pub(crate) fn update(&mut self, set: &[u8]) {
-        let is_base_layer = matches!(set, [first, second, ..] if first & 1 == 0 && *second < 8);
-        let number = match nal_type(set) {
-            VPS => Rbsp::new(set, 2).bits(4),
-            SPS => Sps::read(set).map(|sps| sps.number),
-            PPS => Rbsp::new(set, 2).ue_max(63),
-            _ => None,
-        };
-        if is_base_layer && let Some(number) = number {
-            self.sets.insert((nal_type(set), number), Bytes::copy_from_slice(set));
+/// The NAL units in a record `hvcC`: its parameter sets, and perhaps SEI. `None`: it is cut short.
+pub(crate) fn record_units(record: &[u8]) -> Option<Vec<&[u8]>> {
+    let (arrays, mut rest) = record.get(RECORD_HEAD..)?.split_first()?;
+    let mut units = Vec::new();
+    for _ in 0..*arrays {
+        let ([_, high, low], behind) = rest.split_first_chunk::<3>()?;
+        rest = behind;
+        for _ in 0..u16::from_be_bytes([*high, *low]) {
+            let (len, behind) = rest.split_first_chunk::<2>()?;
+            let (unit, next) = behind.split_at_checked(u16::from_be_bytes(*len).into())?;
+            units.push(unit);
+            rest = next;
         }
     }
+    Some(units)
+}
 
-    /// The configuration with its record `hvcC`. `None`: a type of set is missing.
-    pub(crate) fn config(&self) -> Option<VideoConfig> {
-        let of_type = |nal_type| self.sets.range((nal_type, 0)..=(nal_type, u32::MAX));
-        let sps = Sps::read(of_type(SPS).next()?.1)?;
+/// Whether a NAL unit belongs to the base layer, which all decoders read.
+pub(crate) const fn is_base_layer(nal: &[u8]) -> bool {
+    matches!(nal, [first, second, ..] if *first & 1 == 0 && *second < 8)
+}
 
-        let mut record = BytesMut::new();
-        record.put_u8(1);
-        record.put_slice(&sps.profile_tier_level);
-        // Nothing is promised about segmentation, parallelism and, further on, the frame rate.
-        record.put_slice(&[0xF0, 0, 0xFC]);
-        record.put_slice(&[
-            0xFC | sps.chroma,
-            0xF8 | sps.luma_depth,
-            0xF8 | sps.chroma_depth,
-            0,
-            0,
-        ]);
-        // The last two bits say that NAL units are behind lengths of 4 bytes.
-        record.put_u8((sps.upper_layers + 1) << 3 | u8::from(sps.is_nested) << 2 | 3);
+/// Whether it is a slice of an IRAP picture (table 7-1).
+pub(crate) fn is_random_access(nal: &[u8]) -> bool {
+    matches!(nal_type(nal), 16..=23)
+}
 
-        record.put_u8(3);
-        for nal_type in [VPS, SPS, PPS] {
-            // The high bit says that no such sets are in the frames.
-            record.put_u8(0x80 | nal_type);
-            record.put_u16(u16::try_from(of_type(nal_type).count()).ok().filter(|sets| *sets > 0)?);
-            for (_, set) in of_type(nal_type) {
-                record.put_u16(u16::try_from(set.len()).ok()?);
-                record.put_slice(set);
-            }
-        }
-
-        let Sps { width, height, .. } = sps;
-        Some(VideoConfig { codec: VideoCodec::Hevc, record: record.freeze(), width, height })
-    }
+/// Whether it is a slice of an IDR picture.
+pub(crate) fn is_idr(nal: &[u8]) -> bool {
+    matches!(nal_type(nal), 19 | 20)
 }
 
 /// The type of a NAL unit, 0..=63; 0 also for an empty one.
@@ -89,40 +90,40 @@ pub(crate) fn nal_type(nal: &[u8]) -> u8 {
 /// parameter set in it that can be read.
 #[must_use]
 pub fn size(record: &[u8]) -> Option<(u32, u32)> {
-    let (arrays, mut rest) = record.get(RECORD_HEAD..)?.split_first()?;
-    for _ in 0..*arrays {
-        let ([kind, high, low], behind) = rest.split_first_chunk::<3>()?;
-        rest = behind;
-        for _ in 0..u16::from_be_bytes([*high, *low]) {
-            let (len, behind) = rest.split_first_chunk::<2>()?;
-            let (set, next) = behind.split_at_checked(u16::from_be_bytes(*len).into())?;
-            if kind & 0x3F == SPS {
-                return Sps::read(set).map(|sps| (sps.width, sps.height));
-            }
-            rest = next;
-        }
-    }
-    None
+    Sps::read(first_sps(record)?).map(|sps| (sps.width, sps.height))
 }
 
-/// What a configuration record repeats of a sequence parameter set.
-struct Sps {
-    number: u32,
+/// The first sequence parameter set in the configuration record `hvcC`.
+pub(crate) fn first_sps(record: &[u8]) -> Option<&[u8]> {
+    record_units(record)?.into_iter().find(|unit| nal_type(unit) == SPS)
+}
+
+/// What a configuration record repeats of a sequence parameter set, and what slice headers need.
+pub(crate) struct Sps {
+    pub(crate) number: u32,
     /// Temporal layers above the first.
     upper_layers: u8,
     is_nested: bool,
     profile_tier_level: [u8; 12],
-    chroma: u8,
-    width: u32,
-    height: u32,
+    pub(crate) chroma: u8,
+    pub(crate) has_separate_planes: bool,
+    pub(crate) width: u32,
+    pub(crate) height: u32,
     /// Bits of a sample beyond 8.
-    luma_depth: u8,
-    chroma_depth: u8,
+    pub(crate) luma_depth: u8,
+    pub(crate) chroma_depth: u8,
+    /// The length of a slice's picture order count; `None`: it is out of range.
+    pub(crate) order_count_bits: Option<u32>,
 }
 
 impl Sps {
-    /// Reads it up to its bit depths (7.3.2.2.1).
-    fn read(set: &[u8]) -> Option<Self> {
+    /// general_profile_idc: 1 Main, 2 Main 10.
+    pub(crate) const fn profile(&self) -> u8 {
+        self.profile_tier_level[0] & 0x1F
+    }
+
+    /// Reads it up to the length of order counts (7.3.2.2.1).
+    pub(crate) fn read(set: &[u8]) -> Option<Self> {
         let mut bits = Rbsp::new(set.get(2..).filter(|set| set.len() <= SPS_BYTES_MAX)?, 0);
         bits.skip(4)?;
         let upper_layers = bits.byte(3).filter(|layers| *layers < 7)?;
@@ -135,7 +136,8 @@ impl Sps {
 
         let number = bits.ue_max(15)?;
         let chroma = u8::try_from(bits.ue_max(3)?).ok()?;
-        let (width, height) = read_size(&mut bits, chroma)?;
+        let has_separate_planes = bits.flag_if(chroma == 3)?;
+        let (width, height) = read_size(&mut bits, chroma, has_separate_planes)?;
         let luma_depth = u8::try_from(bits.ue_max(8)?).ok()?;
         let chroma_depth = u8::try_from(bits.ue_max(8)?).ok()?;
         Some(Self {
@@ -144,17 +146,18 @@ impl Sps {
             is_nested,
             profile_tier_level,
             chroma,
+            has_separate_planes,
             width,
             height,
             luma_depth,
             chroma_depth,
+            order_count_bits: bits.ue_max(12).map(|more| more + 4),
         })
     }
 }
 
 /// Reads the size of a picture, less what is cropped.
-fn read_size(bits: &mut Rbsp<'_>, chroma: u8) -> Option<(u32, u32)> {
-    let planes_apart = chroma == 3 && bits.flag()?;
+fn read_size(bits: &mut Rbsp<'_>, chroma: u8, planes_apart: bool) -> Option<(u32, u32)> {
     let side = |bits: &mut Rbsp<'_>| bits.ue().filter(|side| (1..=SIDE_MAX).contains(side));
     let (mut width, mut height) = (side(bits)?, side(bits)?);
     if bits.flag()? {
@@ -168,7 +171,7 @@ fn read_size(bits: &mut Rbsp<'_>, chroma: u8) -> Option<(u32, u32)> {
 }
 
 /// Passes over what `profile_tier_level` (7.3.3) says of so many temporal layers above the first.
-fn skip_layer_profiles(bits: &mut Rbsp<'_>, layers: u8) -> Option<()> {
+pub(crate) fn skip_layer_profiles(bits: &mut Rbsp<'_>, layers: u8) -> Option<()> {
     if layers == 0 {
         return Some(());
     }
@@ -199,7 +202,8 @@ pub fn is_keyframe(frame: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{ParameterSets, is_keyframe, size};
+    use super::{is_keyframe, size};
+    use crate::{nal::NalCodec, parameter_sets::ParameterSets};
 
     /// A frame with NAL units of these types.
     fn frame(kinds: &[u8]) -> Vec<u8> {
@@ -234,7 +238,7 @@ mod tests {
         let byte = |at: usize| u8::from_str_radix(&RECORD[at..at + 2], 16).unwrap();
         let record: Vec<u8> = (0..RECORD.len()).step_by(2).map(byte).collect();
         let pps = [0x44, 1, 0xC1, 0x72, 0xB4, 0x62, 0x40];
-        let mut sets = ParameterSets::default();
+        let mut sets = ParameterSets::new(NalCodec::Hevc);
 
         sets.update(&record[28..52]);
         sets.update(&record[57..]);

@@ -138,9 +138,9 @@ pub struct Frame {
     pub pts: Time,
     /// Whether decoding can begin here. Always true for audio.
     pub keyframe: bool,
-    /// H.264 and HEVC: NAL units, each behind its length in 4 bytes, without parameter sets that
-    /// are in the configuration. AV1: one temporal unit without its delimiter. Others: as
-    /// coded.
+    /// H.264 and HEVC: NAL units, each behind its length in 4 bytes, with the parameter sets that
+    /// have changed since the configuration. AV1: one temporal unit without its delimiter. Others:
+    /// as coded.
     pub data: Bytes,
 }
 

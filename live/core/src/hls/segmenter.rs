@@ -12,8 +12,10 @@ use super::{
     us,
 };
 use crate::{
+    dropped::{DropCause, Dropped},
     media::{Frame, Time, Unit},
     mp4::{Fragmenter, InterleavedUnit, Interleaver, Mp4Error, Purpose, Tracks},
+    parameter_sets::ParameterSets,
 };
 
 /// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
@@ -70,6 +72,7 @@ struct Muxer {
     heads: u32,
     fragmenter: Option<Fragmenter>,
     fault: Option<Mp4Error>,
+    dropped: Dropped,
 }
 
 /// The result of looking up a file name.
@@ -153,6 +156,13 @@ impl Segmenter {
         self.writing.fault
     }
 
+    /// What was left out since the last call.
+    pub fn take_dropped(&mut self) -> Dropped {
+        let mut dropped = std::mem::take(&mut self.writing.dropped);
+        dropped.merge(self.writing.feed.take_dropped());
+        dropped
+    }
+
     /// The file a playlist names.
     #[must_use]
     pub fn file(&self, name: &str) -> File {
@@ -228,6 +238,24 @@ impl Segmenter {
         if self.writing.coded.as_ref().is_some_and(|coded| coded.tracks == tracks) {
             return;
         }
+        self.write_init_segment(tracks);
+    }
+
+    /// Gives a segment whose key frame has other parameter sets an init segment with those, for
+    /// players that read them only there. That needs no discontinuity.
+    fn follow_parameter_sets(&mut self, frame: &Frame) -> Option<()> {
+        (frame.kind == MediaKind::Video && frame.keyframe).then_some(())?;
+        let tracks = &self.writing.coded.as_ref()?.tracks;
+        let mut sets = ParameterSets::of(tracks.video.as_ref()?)?;
+        let (lead, _) = sets.codec().split_at_picture(&frame.data);
+        sets.update_from(lead).then_some(())?;
+
+        let tracks = Tracks { video: Some(Arc::new(sets.config()?)), ..tracks.clone() };
+        self.write_init_segment(tracks);
+        Some(())
+    }
+
+    fn write_init_segment(&mut self, tracks: Tracks) {
         self.writing.coded = match tracks.init_segment(0) {
             Ok(head) => {
                 self.writing.fault = None;
@@ -244,7 +272,7 @@ impl Segmenter {
 
     fn push_frame(&mut self, frame: &Frame, wall_ms: u64) {
         if self.writing.coded.is_none() {
-            return;
+            return self.writing.dropped.add(1, DropCause::Unwritable);
         }
         if self.open.is_none() {
             self.open_segment(frame, wall_ms);
@@ -300,6 +328,7 @@ impl Segmenter {
     }
 
     fn open_segment(&mut self, frame: &Frame, wall_ms: u64) {
+        self.follow_parameter_sets(frame);
         let Some(coded) = self.writing.coded.clone() else { return };
         let wall_ms = self.first_wall_ms.take().unwrap_or(wall_ms);
         let (anchor, anchor_ms) = *self.anchor.get_or_insert((frame.dts, wall_ms));
@@ -395,6 +424,13 @@ impl Segmenter {
 impl Muxer {
     fn new() -> Self {
         let feed = Interleaver::new(Purpose::Segments);
-        Self { feed, coded: None, heads: 0, fragmenter: None, fault: None }
+        Self {
+            feed,
+            coded: None,
+            heads: 0,
+            fragmenter: None,
+            fault: None,
+            dropped: Dropped::default(),
+        }
     }
 }

@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
-
 use crate::{
-    h264::{self, Config, PPS, SPS},
+    h264::{self, Config},
     hevc,
     media::{VideoCodec, VideoConfig},
 };
@@ -34,27 +32,4 @@ pub(super) fn completed(config: Arc<VideoConfig>) -> Arc<VideoConfig> {
         },
         VideoCodec::Hevc | VideoCodec::Av1 | VideoCodec::Vp8 | VideoCodec::Vp9 => config,
     }
-}
-
-/// A key frame of H.264 without its parameter sets, and the configuration with them if they are
-/// new. `None`: there are none in it, or they cannot be read and stay where they are.
-pub(super) fn without_sets(
-    config: &VideoConfig,
-    frame: &Bytes,
-) -> Option<(Bytes, Option<Arc<VideoConfig>>)> {
-    let is_set = |nal: &&[u8]| matches!(h264::nal_type(nal), SPS | PPS);
-    if config.codec != VideoCodec::H264 || !h264::nals(frame).any(|nal| is_set(&nal)) {
-        return None;
-    }
-    let known = Config::read(&config.record)?;
-    let mut sets = known.clone();
-    h264::nals(frame).filter(is_set).for_each(|set| sets.update_parameter_set(set));
-    let renewed = if sets == known {
-        None
-    } else {
-        Some(Arc::new(Config { length_bytes: 4, ..sets }.write().and_then(h264::read_config)?))
-    };
-    let mut out = BytesMut::with_capacity(frame.len());
-    h264::nals(frame).filter(|nal| !is_set(nal)).for_each(|nal| h264::push(&mut out, nal));
-    Some((out.freeze(), renewed))
 }

@@ -3,9 +3,10 @@
 //! Audio and video share one timeline that advances in real time, even if the publisher's clocks
 //! jump or have different origins. A configuration is complete and is emitted with the first frame
 //! that needs it, so no reader waits for a track that was announced but never starts, or has
-//! stopped. H.264 parameter sets appear only in the configuration.
+//! stopped. Parameter sets that only change details make a new configuration at key frames alone.
 
 mod config;
+mod set_tracker;
 mod timeline;
 mod wrapping;
 
@@ -13,9 +14,13 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use proto::{media::MediaKind, time::Instant};
 
-use self::timeline::Timeline;
 pub(crate) use self::wrapping::TimestampUnwrapper;
-use crate::media::{AudioConfig, Frame, Time, Unit, VideoConfig};
+use self::{set_tracker::SetTracker, timeline::Timeline};
+use crate::{
+    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+    nal::NalCodec,
+    parameter_sets::is_interchangeable,
+};
 
 /// A stream begins without a kind that was announced if no frame of it comes for this long, in
 /// microseconds. Encoders send audio and video of one moment up to so far apart; longer delays
@@ -43,6 +48,7 @@ pub(crate) struct Ingest {
     timeline: Timeline,
     audio: TrackState,
     video: TrackState,
+    sets: Option<SetTracker>,
     /// What came before the stream could begin.
     held: Vec<(Instant, Unit)>,
     has_begun: bool,
@@ -72,6 +78,7 @@ impl Ingest {
             timeline: Timeline::new(begins),
             audio: TrackState::default(),
             video: TrackState::default(),
+            sets: None,
             held: Vec::new(),
             has_begun: false,
             out: VecDeque::new(),
@@ -81,11 +88,7 @@ impl Ingest {
     /// Takes a unit that came `now`; [`Self::poll`] says what follows.
     pub(crate) fn push(&mut self, now: Instant, unit: Unit) {
         match unit {
-            Unit::Video(config) => {
-                let is_known = config::is_known(&config);
-                let config = is_known.then(|| Unit::Video(config::completed(config)));
-                self.configure(MediaKind::Video, config);
-            }
+            Unit::Video(config) => self.configure_video(config),
             Unit::Audio(config) => {
                 let config = (!config.record.is_empty()).then_some(Unit::Audio(config));
                 self.configure(MediaKind::Audio, config);
@@ -122,6 +125,26 @@ impl Ingest {
         &self.timeline
     }
 
+    fn configure_video(&mut self, config: Arc<VideoConfig>) {
+        if !config::is_known(&config) {
+            // The parameter sets may come in the frames alone.
+            if self.sets.as_ref().map(SetTracker::codec) != NalCodec::of(config.codec) {
+                self.sets = SetTracker::of(&config);
+            }
+            return self.configure(MediaKind::Video, None);
+        }
+
+        let config = config::completed(config);
+        let goes_on = self.configs().0.is_some_and(|known| is_interchangeable(known, &config));
+        match &mut self.sets {
+            Some(sets) if goes_on => sets.merge(config),
+            Some(_) | None => {
+                self.sets = SetTracker::of(&config);
+                self.configure(MediaKind::Video, Some(Unit::Video(config)));
+            }
+        }
+    }
+
     /// Learns how a kind is coded; `None`: it will be said later.
     fn configure(&mut self, kind: MediaKind, config: Option<Unit>) {
         let lane = self.lane(kind);
@@ -139,8 +162,8 @@ impl Ingest {
     }
 
     fn push_frame(&mut self, now: Instant, mut frame: Frame) {
-        if frame.kind == MediaKind::Video && frame.keyframe {
-            self.take_sets(&mut frame);
+        if frame.kind == MediaKind::Video {
+            self.track_sets(&mut frame);
         }
         let lane = self.lane(frame.kind);
         if lane.config.is_none() || frame.data.is_empty() {
@@ -156,13 +179,16 @@ impl Ingest {
         }
     }
 
-    /// Moves the parameter sets of a key frame into the configuration: some encoders say a new size
+    /// Lets a key frame's parameter sets become the configuration: some encoders say a new size
     /// only there.
-    fn take_sets(&mut self, frame: &mut Frame) {
-        let Some(Unit::Video(config)) = &self.video.config else { return };
-        let Some((data, renewed)) = config::without_sets(config, &frame.data) else { return };
-        frame.data = data;
-        if let Some(config) = renewed {
+    fn track_sets(&mut self, frame: &mut Frame) {
+        let Some(sets) = &mut self.sets else { return };
+        if self.has_begun && !self.video.is_config_sent {
+            sets.on_config_repeated();
+        }
+        let current =
+            if let Some(Unit::Video(config)) = &self.video.config { Some(config) } else { None };
+        if let Some(config) = sets.handle_frame(frame, current) {
             self.configure(MediaKind::Video, Some(Unit::Video(config)));
         }
     }
@@ -186,7 +212,8 @@ impl Ingest {
     /// Emits the configurations and flushes buffered units.
     fn begin(&mut self) {
         self.has_begun = true;
-        let held = std::mem::take(&mut self.held);
+        let mut held = std::mem::take(&mut self.held);
+        move_first_video_forward(&mut held);
         let times = held.iter().filter_map(|(_, unit)| match unit {
             Unit::Frame(frame) => Some(frame.dts),
             Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => None,
@@ -253,6 +280,21 @@ impl TrackState {
         let silent_us = stream_is.since(self.stream_was);
         self.is_config_sent && silent_us > STOPPED_US.max(self.pause_us.saturating_mul(2))
     }
+}
+
+/// Puts the first frame of video before audio that came sooner but is later. Viewers and pushes
+/// begin at a key frame, and would miss that audio.
+fn move_first_video_forward(held: &mut [(Instant, Unit)]) -> Option<()> {
+    let frames = held.iter().enumerate().filter_map(|(index, (_, unit))| match unit {
+        Unit::Frame(frame) => Some((index, frame)),
+        Unit::Video(_) | Unit::Audio(_) | Unit::Data(_) => None,
+    });
+    let (from, video) = frames.clone().find(|(_, frame)| frame.kind == MediaKind::Video)?;
+    // Audio that is further ahead has a clock of its own.
+    let is_later = |frame: &Frame| (1..=ANNOUNCED_US_MAX).contains(&frame.dts.since(video.dts));
+    let (to, _) = frames.take_while(|(index, _)| *index < from).find(|(_, it)| is_later(it))?;
+    held.get_mut(to..=from)?.rotate_right(1);
+    Some(())
 }
 
 fn size(unit: &Unit) -> usize {

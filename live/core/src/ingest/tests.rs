@@ -8,6 +8,7 @@ use crate::{
     h264,
     media::{AudioCodec, VideoCodec},
     mp4::tests::{audio_config, video_config},
+    parameter_sets::tests::{self as sets, IDR, INTER, OTHER_PPS, PPS, SPS},
 };
 
 const SECOND: u64 = 1_000_000;
@@ -121,6 +122,13 @@ fn what_comes_late_keeps_its_time() {
 }
 
 #[test]
+fn a_first_key_frame_that_comes_late_goes_before_the_audio_that_is_later() {
+    let all = send([(AUDIO, 0, 0), (AUDIO, 0, 40_000), (VIDEO, 0, 20_000)]);
+    let expected = [frame(AUDIO, 0), frame(VIDEO, 20_000), frame(AUDIO, 40_000)];
+    assert_eq!(all[2..], expected.map(IngestEvent::Unit));
+}
+
+#[test]
 fn a_kind_that_is_announced_and_never_comes_is_not_told_of() {
     for (comes, silent) in [(VIDEO, AUDIO), (AUDIO, VIDEO)] {
         let all = send(both(0, 5, |_, at| at).filter(|(kind, ..)| *kind == comes));
@@ -197,6 +205,53 @@ fn a_size_that_only_key_frames_say_is_in_the_configuration() {
         }
     }
     assert_eq!(said, [(642, 358), (1280, 720)]);
+}
+
+/// A frame of these NAL units. The last is its slice.
+fn picture(units: &[&[u8]]) -> Unit {
+    let keyframe = units.last().is_some_and(|slice| h264::nal_type(slice) == h264::IDR);
+    let data = sets::frame_of(units);
+    Unit::Frame(Frame { kind: VIDEO, dts: Time(0), pts: Time(0), keyframe, data })
+}
+
+fn normalised(units: &[Unit]) -> Vec<Unit> {
+    let mut ingest = Ingest::new(Time(0));
+    units.iter().for_each(|unit| ingest.push(Instant(0), unit.clone()));
+    let unit = |event| if let IngestEvent::Unit(unit) = event { Some(unit) } else { None };
+    std::iter::from_fn(|| ingest.poll()).filter_map(unit).collect()
+}
+
+#[test]
+fn a_change_between_key_frames_is_in_its_frame_and_then_in_the_configuration() {
+    let [first, second] = [PPS, OTHER_PPS].map(|pps| Unit::Video(sets::config(SPS, pps)));
+    let changed = picture(&[SPS, OTHER_PPS, INTER]);
+    let expected =
+        [first.clone(), picture(&[IDR]), changed.clone(), second.clone(), picture(&[IDR])];
+
+    // As MPEG-TS says it, as RTMP and RTSP do, and as an encoder that sends the set alone.
+    for change in [
+        vec![changed],
+        vec![second, picture(&[INTER])],
+        vec![picture(&[OTHER_PPS]), picture(&[INTER])],
+    ] {
+        let start = vec![first.clone(), picture(&[SPS, PPS, IDR])];
+        assert_eq!(normalised(&[start, change, vec![picture(&[IDR])]].concat()), expected);
+    }
+    assert_eq!(normalised(&expected), expected, "an edge changes nothing more");
+}
+
+#[test]
+fn sets_that_change_back_stay_in_their_key_frame() {
+    let config = Unit::Video(sets::config(SPS, PPS));
+    let sent = [config, picture(&[IDR]), picture(&[OTHER_PPS, INTER]), picture(&[SPS, PPS, IDR])];
+    assert_eq!(normalised(&sent), sent);
+}
+
+#[test]
+fn a_configuration_is_made_of_sets_that_only_frames_have() {
+    let later = VideoConfig { codec: VideoCodec::H264, record: Bytes::new(), width: 0, height: 0 };
+    let sent = [Unit::Video(Arc::new(later)), picture(&[SPS, PPS, IDR])];
+    assert_eq!(normalised(&sent), [Unit::Video(sets::config(SPS, PPS)), picture(&[IDR])]);
 }
 
 #[test]

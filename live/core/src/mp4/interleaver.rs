@@ -1,11 +1,15 @@
 //! Interleaver: orders audio and video by time and detects discontinuities.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, mem, sync::Arc};
 
 use proto::media::MediaKind;
 
 use super::Tracks;
-use crate::media::{Frame, Time, Unit};
+use crate::{
+    dropped::{DropCause, Dropped},
+    media::{AudioConfig, Frame, Time, Unit, VideoConfig},
+    parameter_sets::{SetCarrier, is_interchangeable},
+};
 
 /// Audio and video of one moment may come this far apart, in microseconds; what is configured and
 /// stays away longer is left out.
@@ -34,8 +38,8 @@ const PENDING_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// What comes out of an [`Interleaver`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InterleavedUnit {
-    /// What follows is coded like this, and begins with a key frame. It does not go on from what
-    /// was before.
+    /// What follows is coded like this, but for the parameter sets in its frames, and begins with a
+    /// key frame. It does not go on from what was before.
     Begin(Tracks),
     /// The next frame. Times do not decrease, but for a frame that came later than any before.
     Frame(Frame),
@@ -52,9 +56,10 @@ pub enum Purpose {
 }
 
 /// Orders the units of a stream.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Interleaver {
     purpose: Purpose,
+    sets: SetCarrier,
     /// The latest configurations.
     configs: Tracks,
     /// What runs; `None` until it is known what comes.
@@ -69,6 +74,9 @@ pub struct Interleaver {
     has_run: bool,
     /// Nothing has, and video came first: audio from before it belongs to what is not wanted.
     cuts_audio: bool,
+    /// Where the output was meant to begin: what is older is no loss.
+    wanted_from: Time,
+    dropped: Dropped,
     /// When the frames that are waited with began.
     settling_since: Option<Time>,
     latest: Option<Time>,
@@ -93,26 +101,45 @@ struct TrackQueue {
     late_us: u64,
 }
 
+impl Default for Interleaver {
+    fn default() -> Self {
+        Self::new(Purpose::Files)
+    }
+}
+
 impl Interleaver {
     /// For a stream that nothing has come of.
     #[must_use]
     pub fn new(purpose: Purpose) -> Self {
-        Self { purpose, ..Self::default() }
+        let sets = match purpose {
+            Purpose::Files => SetCarrier::from_the_start(),
+            Purpose::Segments => SetCarrier::default(),
+        };
+        Self {
+            purpose,
+            sets,
+            configs: Tracks::default(),
+            running: None,
+            began: Time(0),
+            video: TrackQueue::default(),
+            audio: TrackQueue::default(),
+            awaits_keyframe: false,
+            has_run: false,
+            cuts_audio: false,
+            wanted_from: Time(0),
+            dropped: Dropped::default(),
+            settling_since: None,
+            latest: None,
+            pause_us: None,
+            out: VecDeque::new(),
+        }
     }
 
     /// Takes a unit in; [`Interleaver::pop`] says what follows.
     pub fn push(&mut self, unit: Unit) {
         match unit {
-            Unit::Video(config) => {
-                let is_same = self.configs.video.as_ref() == Some(&config);
-                self.configure(MediaKind::Video, is_same);
-                self.configs.video = Some(config);
-            }
-            Unit::Audio(config) => {
-                let is_same = self.configs.audio.as_ref() == Some(&config);
-                self.configure(MediaKind::Audio, is_same);
-                self.configs.audio = Some(config);
-            }
+            Unit::Video(config) => self.configure_video(config),
+            Unit::Audio(config) => self.configure_audio(config),
             Unit::Frame(frame) => self.push_frame(frame),
             Unit::Data(_) => return,
         }
@@ -137,19 +164,74 @@ impl Interleaver {
         self.forget();
     }
 
-    fn configure(&mut self, kind: MediaKind, is_same: bool) {
-        if is_same {
-            self.lane(kind).is_repeated = true;
+    /// What was left out since the last call.
+    pub fn take_dropped(&mut self) -> Dropped {
+        mem::take(&mut self.dropped)
+    }
+
+    fn configure_video(&mut self, config: Arc<VideoConfig>) {
+        match &self.configs.video {
+            Some(known) if *known == config => self.video.is_repeated = true,
+            Some(known) if is_interchangeable(known, &config) => {
+                // It is a new publisher only if the audio is said again too.
+                self.video.is_repeated |= self.runs(MediaKind::Audio);
+                // Frames that wait may yet begin with the new configuration.
+                self.video.waiting.iter_mut().for_each(|frame| self.sets.insert(frame));
+            }
+            Some(_) | None => self.end_video(),
+        }
+        self.sets.configure(&config);
+        self.configs.video = Some(config);
+    }
+
+    /// The following video needs another decoder.
+    fn end_video(&mut self) {
+        if self.has_run && self.running.is_none() && !self.video.waiting.is_empty() {
+            self.detect_tracks(true);
+        }
+        if self.runs(MediaKind::Video) {
+            self.renew();
+            // Audio that waits for a key frame is about to get one.
+            let audio = mem::take(&mut self.audio.waiting);
+            self.forget();
+            self.audio.waiting = audio;
+        }
+        self.count_dropped(self.video.waiting.len(), DropCause::NoKeyframe);
+        self.video.waiting.clear();
+    }
+
+    fn configure_audio(&mut self, config: Arc<AudioConfig>) {
+        if self.configs.audio.as_ref() == Some(&config) {
+            self.audio.is_repeated = true;
             return;
         }
-        if self.runs(kind) {
+        let does_video_go_on = self.runs(MediaKind::Video) && !self.video.is_repeated;
+        if self.runs(MediaKind::Audio) && does_video_go_on {
+            self.end_audio_within_video();
+        } else if self.runs(MediaKind::Audio) {
             self.renew();
             self.forget();
         }
-        self.lane(kind).waiting.clear();
+        self.count_dropped(self.audio.waiting.len(), DropCause::AudioChange);
+        self.audio.waiting.clear();
+        self.configs.audio = Some(config);
     }
 
-    fn push_frame(&mut self, frame: Frame) {
+    /// Video cannot begin anew before its next key frame. Until then it goes on alone, and the new
+    /// audio waits.
+    fn end_audio_within_video(&mut self) {
+        let keyframe_at = self.video.waiting.iter().position(|frame| frame.keyframe);
+        let Some(next_gop) = keyframe_at.map(|at| self.video.waiting.split_off(at)) else {
+            self.release(true);
+            self.running.iter_mut().for_each(|running| running.audio = None);
+            return;
+        };
+        self.renew();
+        self.settling_since = next_gop.front().map(|frame| frame.dts);
+        self.video.waiting = next_gop;
+    }
+
+    fn push_frame(&mut self, mut frame: Frame) {
         let known = match frame.kind {
             MediaKind::Video => self.configs.video.is_some(),
             MediaKind::Audio => self.configs.audio.is_some(),
@@ -165,7 +247,8 @@ impl Interleaver {
             self.renew();
         }
         if self.running.is_some() && frame.dts < self.began {
-            return;
+            let is_wanted = frame.dts >= self.wanted_from;
+            return self.count_dropped(usize::from(is_wanted), DropCause::Late);
         }
         self.cuts_audio |= frame.kind == MediaKind::Video && self.latest.is_none() && !self.has_run;
         self.note(&frame);
@@ -175,25 +258,34 @@ impl Interleaver {
         let starts = self.runs(MediaKind::Video) || !self.video.waiting.is_empty();
         if frame.kind == MediaKind::Video && !starts && !frame.keyframe {
             self.awaits_keyframe |= self.running.is_none();
-            return;
+            return self.count_dropped(1, DropCause::NoKeyframe);
         }
+        self.sets.carry(&mut frame);
         let lane = self.lane(frame.kind);
         lane.waiting.push_back(frame);
         if lane.waiting.len() > PENDING_MAX {
             // Of a kind that waits for its beginning.
             lane.waiting.pop_front();
+            self.count_dropped(1, DropCause::AudioChange);
+        }
+    }
+
+    /// What comes before the output's first key frame is not part of it, and is not counted.
+    fn count_dropped(&mut self, frames: usize, cause: DropCause) {
+        if self.has_run {
+            self.dropped.add(frames, cause);
         }
     }
 
     /// Whether a frame follows a discontinuity.
     fn is_discontinuity(&mut self, frame: &Frame) -> bool {
-        let video_said = std::mem::take(&mut self.video.is_repeated);
-        let audio_said = std::mem::take(&mut self.audio.is_repeated);
+        let video_said = mem::take(&mut self.video.is_repeated);
+        let audio_said = mem::take(&mut self.audio.is_repeated);
         let Some(running) = &self.running else { return false };
         // A publisher or reader that begins says how everything is coded; a kind that comes back,
         // only its own.
-        let is_said =
-            (running.video.is_none() || video_said) && (running.audio.is_none() || audio_said);
+        let has_audio = running.audio.is_some() || !self.audio.waiting.is_empty();
+        let is_said = (running.video.is_none() || video_said) && (!has_audio || audio_said);
         let back = self.lane(frame.kind).last.map_or(0, |last| last.since(frame.dts));
         let ahead = self.latest.map_or(0, |latest| frame.dts.since(latest));
         let is_gap = self.purpose == Purpose::Segments
@@ -261,6 +353,9 @@ impl Interleaver {
     }
 
     fn forget(&mut self) {
+        self.count_dropped(self.video.waiting.len(), DropCause::NoKeyframe);
+        self.count_dropped(self.audio.waiting.len(), DropCause::AudioChange);
+        self.wanted_from = Time(0);
         (self.settling_since, self.latest, self.awaits_keyframe) = (None, None, false);
         self.pause_us = None;
         (self.video, self.audio) = (TrackQueue::default(), TrackQueue::default());
@@ -304,11 +399,15 @@ impl Interleaver {
         if !self.cuts_audio && !is_long {
             return;
         }
-        let (lead, rest) = std::mem::take(audio).into_iter().partition(|frame| frame.dts < first);
+        let (lead, rest) = mem::take(audio).into_iter().partition(|frame| frame.dts < first);
         *audio = rest;
-        // Where something ran, there are segments of that time already.
-        if !self.cuts_audio && !self.has_run {
-            let lead: VecDeque<Frame> = lead;
+        let lead: VecDeque<Frame> = lead;
+        if self.cuts_audio {
+            self.wanted_from = first;
+        } else if self.has_run {
+            // There are segments of that time already.
+            self.count_dropped(lead.len(), DropCause::AudioChange);
+        } else {
             self.out.push_back(InterleavedUnit::Begin(Tracks {
                 video: None,
                 audio: tracks.audio.clone(),

@@ -24,7 +24,10 @@ pub use self::{
     init_segment::{DURATION_BYTES, InitSegment},
     interleaver::{InterleavedUnit, Interleaver, Purpose},
 };
-use crate::media::{AudioConfig, VideoConfig};
+use crate::{
+    media::{AudioConfig, VideoConfig},
+    parameter_sets::is_interchangeable,
+};
 
 /// The video timescale.
 pub const VIDEO_HZ: u32 = 90_000;
@@ -40,6 +43,18 @@ pub struct Tracks {
     pub video: Option<Arc<VideoConfig>>,
     /// The audio configuration.
     pub audio: Option<Arc<AudioConfig>>,
+}
+
+impl Tracks {
+    /// Whether a file of these tracks can go on with others, given their sets in the frames.
+    #[must_use]
+    pub fn can_go_on_with(&self, next: &Self) -> bool {
+        let is_video_alike = match (&self.video, &next.video) {
+            (Some(ours), Some(theirs)) => is_interchangeable(ours, theirs),
+            (ours, theirs) => ours == theirs,
+        };
+        is_video_alike && self.audio == next.audio
+    }
 }
 
 /// Why a configuration cannot be muxed into MP4.

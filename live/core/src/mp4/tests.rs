@@ -15,7 +15,10 @@ use super::{
     VIDEO_TRACK,
     read::{BoxWalker, FileSection, ReadError},
 };
-use crate::media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig};
+use crate::{
+    dropped::DropCause,
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoCodec, VideoConfig},
+};
 
 /// An `avcC` of constrained baseline, level 3.1.
 pub(crate) const AVCC: &[u8] = &[
@@ -323,6 +326,42 @@ fn a_configuration_that_is_repeated_for_one_kind_changes_nothing() {
     }
     feed.finish();
     assert_eq!(fed(&mut feed).0, 1);
+}
+
+/// Six seconds with a key frame every two, and a configuration before the first frame at a time.
+fn fed_with_change(purpose: Purpose, at_us: u64, config: Unit) -> (Interleaver, usize) {
+    let mut units = stream(6, 25, 50);
+    let frames = units.len() - 2;
+    let at = units.iter().position(|unit| matches!(unit, Unit::Frame(f) if f.dts.0 >= at_us));
+    units.insert(at.unwrap(), config);
+
+    let mut feed = Interleaver::new(purpose);
+    units.into_iter().for_each(|unit| feed.push(unit));
+    feed.finish();
+    (feed, frames)
+}
+
+#[test]
+fn a_file_loses_nothing_when_the_audio_changes_between_key_frames() {
+    let mono = Unit::Audio(Arc::new(crate::aac::config(48_000, 1).unwrap()));
+    let (mut feed, frames) = fed_with_change(Purpose::Files, 2_500_000, mono);
+    let (begins, times) = fed(&mut feed);
+    assert_eq!((begins, times.len(), feed.take_dropped().frames), (2, frames, 0));
+}
+
+#[test]
+fn every_frame_that_is_left_out_is_counted() {
+    let mono = Unit::Audio(Arc::new(crate::aac::config(48_000, 1).unwrap()));
+    for (purpose, config, cause, count) in [
+        (Purpose::Files, Unit::Video(video_config(640)), DropCause::NoKeyframe, 37),
+        (Purpose::Segments, mono, DropCause::AudioChange, 70),
+    ] {
+        let (mut feed, frames) = fed_with_change(purpose, 2_500_000, config);
+        let missing = frames - fed(&mut feed).1.len();
+        let dropped = feed.take_dropped();
+        assert_eq!((dropped.cause, dropped.frames), (Some(cause), missing as u64));
+        assert!(missing >= count, "{missing} for {cause:?}");
+    }
 }
 
 #[test]

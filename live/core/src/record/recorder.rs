@@ -9,6 +9,7 @@ use super::{
     name::{self, FileMedia},
 };
 use crate::{
+    dropped::{DropCause, Dropped},
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
     mp4::{Fragmenter, Index, InterleavedUnit, Interleaver, Mp4Error, Tracks},
 };
@@ -34,6 +35,7 @@ pub struct Recorder {
     /// The stream was interrupted then, in milliseconds since 1970.
     broken_ms: Option<u64>,
     fault: Option<Mp4Error>,
+    dropped: Dropped,
 }
 
 /// The file that is written.
@@ -70,6 +72,7 @@ impl Recorder {
             number: 0,
             broken_ms: None,
             fault: None,
+            dropped: Dropped::default(),
         }
     }
 
@@ -159,6 +162,13 @@ impl Recorder {
         self.fault
     }
 
+    /// What was left out since the last call.
+    pub fn take_dropped(&mut self) -> Dropped {
+        let mut dropped = std::mem::take(&mut self.dropped);
+        dropped.merge(self.feed.take_dropped());
+        dropped
+    }
+
     fn drain(&mut self, wall_ms: u64) {
         while let Some(fed) = self.feed.pop() {
             match fed {
@@ -170,11 +180,11 @@ impl Recorder {
 
     fn begin(&mut self, tracks: Tracks) {
         match &mut self.file {
-            Some(file) if file.tracks == tracks => {
+            Some(file) if file.tracks.can_go_on_with(&tracks) => {
                 file.resumes = true;
                 self.cut(None);
             }
-            // A file has a single codec configuration.
+            // A file has a single codec, size and profile.
             _ => self.close(None),
         }
         (self.tracks, self.begins) = (Some(tracks), true);
@@ -190,12 +200,12 @@ impl Recorder {
         let begins = std::mem::take(&mut self.begins);
         if self.file.is_none() {
             if !is_start && !begins {
-                return;
+                return self.dropped.add(1, DropCause::Unwritable);
             }
             // It came earlier, if it had to wait for others.
             self.open(frame, wall_ms.saturating_sub(self.latest.since(frame.dts) / 1_000));
         }
-        let Some(file) = &mut self.file else { return };
+        let Some(file) = &mut self.file else { return self.dropped.add(1, DropCause::Unwritable) };
         if std::mem::take(&mut file.resumes) {
             file.fragmenter.resume(frame.dts, file.ends);
             file.fragment_from = frame.dts;

@@ -1,195 +1,256 @@
-//! Converts H.264 and HEVC access units from start codes to frames, and keeps their parameter sets.
+//! Finds the access units of H.264 and HEVC in their byte stream, wherever PES packets cut it.
+//!
+//! An access unit is passed on with the first bytes that prove its end: the next delimiter, or the
+//! header of the next picture's first slice. The end of a PES packet proves nothing.
 
-use std::sync::Arc;
+use super::{BYTES_MAX, TsError, clock::Timestamps};
+use crate::nal::{NalCodec, NalRole};
 
-use bytes::{Bytes, BytesMut};
+const START_CODE: [u8; 3] = [0, 0, 1];
+/// The longest access unit delimiter, with its start code.
+const DELIMITER_BYTES_MAX: usize = 7;
+/// Most NAL units, and most PES packets, of one access unit.
+const PIECES_MAX: usize = 65_536;
 
-use crate::{
-    h264::{self, Rbsp},
-    hevc,
-    media::VideoConfig,
-};
-
-/// NAL unit types of H.264 (table 7-1) and of HEVC (table 7-1) that no other module needs.
-const H264_FILLER: u8 = 12;
-const HEVC_DELIMITER: u8 = 35;
-const HEVC_FILLER: u8 = 38;
-const HEVC_PREFIX_SEI: u8 = 39;
-/// The SEI message that marks where decoding can begin, in both codecs (D.1.1 and D.2.1).
-const RECOVERY_POINT: u32 = 6;
-/// Longer parameter sets are ignored, and H.264 has no numbers for more of them.
-const SET_BYTES_MAX: usize = 4_096;
-const H264_SPS_MAX: usize = 31;
-const H264_PPS_MAX: usize = 255;
-
-/// How well decoding can begin at a picture, from worst to best.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum RandomAccess {
-    No,
-    /// An H.264 intra picture behind parameter sets, which nothing marks as a starting point.
-    Unmarked,
-    /// A recovery point or the start of an open GOP: later frames that are shown before it may
-    /// refer to earlier ones.
-    Open,
-    /// An IDR picture.
-    Closed,
+/// One picture with what stands before and behind its slices. A field is a picture.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AccessUnit<'a> {
+    data: &'a [u8],
+    starts: &'a [usize],
+    pub(super) timestamps: Option<Timestamps>,
+    /// `false`: the stream was joined behind the picture's first slice.
+    pub(super) is_whole: bool,
 }
 
-/// A coded picture, as [`crate::media::Frame`] holds it.
-#[derive(Debug)]
-pub(super) struct Picture {
-    pub(super) data: Bytes,
-    pub(super) random_access: RandomAccess,
-}
-
-/// Reads the access units of one video stream.
-#[derive(Clone, Debug)]
-pub(super) struct AccessUnitReader {
-    sets: ParameterSets,
-    config: Option<Arc<VideoConfig>>,
-}
-
-#[derive(Clone, Debug)]
-enum ParameterSets {
-    H264(h264::Config),
-    Hevc(hevc::ParameterSets),
-}
-
-/// What a NAL unit means for its access unit.
-enum NalRole {
-    ParameterSet,
-    /// A delimiter or filler, which frames do without.
-    Padding,
-    Slice(RandomAccess),
-    RecoveryPoint,
-    Other,
-}
-
-impl AccessUnitReader {
-    pub(super) const fn h264() -> Self {
-        let sets = h264::Config { length_bytes: 4, sps: Vec::new(), pps: Vec::new() };
-        Self { sets: ParameterSets::H264(sets), config: None }
+impl<'a> AccessUnit<'a> {
+    /// Its length with the start codes.
+    pub(super) const fn byte_count(&self) -> usize {
+        self.data.len()
     }
 
-    pub(super) fn hevc() -> Self {
-        Self { sets: ParameterSets::Hevc(hevc::ParameterSets::default()), config: None }
+    /// Its NAL units, without the zeros that may follow each.
+    pub(super) fn nals(self) -> impl Iterator<Item = &'a [u8]> {
+        let ends = self.starts.iter().copied().skip(1).chain([self.data.len()]);
+        self.starts.iter().zip(ends).filter_map(move |(start, end)| {
+            let nal = self.data.get(start + START_CODE.len()..end)?;
+            nal.get(..=nal.iter().rposition(|byte| *byte != 0)?)
+        })
+    }
+}
+
+/// Cuts one video stream into access units. All places are offsets into `data`.
+#[derive(Clone, Debug)]
+pub(super) struct AccessUnitSplitter {
+    codec: NalCodec,
+    /// The access unit in progress, and what has come of the next.
+    data: Vec<u8>,
+    /// No start code before this place is unknown.
+    scanned: usize,
+    /// Where the start codes are.
+    starts: Vec<usize>,
+    packets: Vec<PesStart>,
+    /// Where the first slice is, once there is one.
+    slices_at: Option<usize>,
+    has_first_block: bool,
+    is_delimited: bool,
+    /// Where the next access unit begins, unless more slices of this one follow.
+    next_at: Option<usize>,
+    /// The muxer was seen to give the timestamps of an access unit to a packet that begins
+    /// earlier.
+    cuts_anywhere: bool,
+    latest_timestamps: Option<Timestamps>,
+}
+
+/// Where the data of a PES packet begins.
+#[derive(Clone, Copy, Debug)]
+struct PesStart {
+    /// `None`: before the bytes that are kept.
+    at: Option<usize>,
+    /// `None`: it has none, or an access unit has got them.
+    timestamps: Option<Timestamps>,
+}
+
+impl AccessUnitSplitter {
+    pub(super) const fn new(codec: NalCodec) -> Self {
+        Self {
+            codec,
+            data: Vec::new(),
+            scanned: 0,
+            starts: Vec::new(),
+            packets: Vec::new(),
+            slices_at: None,
+            has_first_block: false,
+            is_delimited: false,
+            next_at: None,
+            cuts_anywhere: false,
+            latest_timestamps: None,
+        }
     }
 
-    /// `None`: there is no slice in it.
-    pub(super) fn read(&mut self, access_unit: &[u8]) -> Option<Picture> {
-        let mut data = BytesMut::with_capacity(access_unit.len() + 64);
-        let mut first_slice = None;
-        let mut has_sets = false;
-        let mut is_recovery_point = false;
+    /// A PES packet begins with the next bytes.
+    pub(super) fn begin_packet(&mut self, timestamps: Option<Timestamps>) {
+        // Some muxers repeat the timestamps in each packet of a frame.
+        let timestamps = timestamps.filter(|_| timestamps != self.latest_timestamps);
+        self.latest_timestamps = timestamps.or(self.latest_timestamps);
 
-        for nal in h264::annex_b(access_unit) {
-            match self.sets.role(nal) {
-                NalRole::ParameterSet => {
-                    self.sets.update(nal);
-                    has_sets = true;
-                    continue;
-                }
-                NalRole::Padding => continue,
-                NalRole::Slice(random_access) => first_slice = first_slice.or(Some(random_access)),
-                NalRole::RecoveryPoint => is_recovery_point = true,
-                NalRole::Other => {}
+        let at = Some(self.data.len());
+        let empty = self.packets.pop_if(|packet| packet.at == at);
+        let timestamps = timestamps.or_else(|| empty?.timestamps);
+        self.packets.push(PesStart { at, timestamps });
+    }
+
+    /// Takes the next bytes, and calls `on_unit` with what they complete.
+    pub(super) fn push(
+        &mut self,
+        bytes: &[u8],
+        on_unit: &mut impl FnMut(AccessUnit<'_>),
+    ) -> Result<(), TsError> {
+        let pieces = self.starts.len().max(self.packets.len());
+        if self.data.len() + bytes.len() > BYTES_MAX || pieces > PIECES_MAX {
+            return Err(TsError::TooLong);
+        }
+        self.data.extend_from_slice(bytes);
+        self.scan(self.codec.header_bytes() + 1, on_unit);
+        if self.starts.is_empty() {
+            // A zero before the next start code is part of it.
+            self.forget(self.scanned.saturating_sub(1));
+        }
+        Ok(())
+    }
+
+    /// The stream has ended, so what came last is whole.
+    pub(super) fn finish(&mut self, on_unit: &mut impl FnMut(AccessUnit<'_>)) {
+        self.scan(0, on_unit);
+        if self.slices_at.is_some() {
+            let end = self.next_at.unwrap_or(self.data.len());
+            self.cut(end, on_unit);
+        }
+        self.discard();
+    }
+
+    /// Drops the access unit in progress. Returns whether there was one.
+    pub(super) fn discard(&mut self) -> bool {
+        let has_begun = !self.starts.is_empty();
+        *self = Self { cuts_anywhere: self.cuts_anywhere, ..Self::new(self.codec) };
+        has_begun
+    }
+
+    /// Handles each new NAL unit of which at least `head_bytes` have come.
+    fn scan(&mut self, head_bytes: usize, on_unit: &mut impl FnMut(AccessUnit<'_>)) {
+        loop {
+            let unread = self.data.get(self.scanned..).unwrap_or_default();
+            let Some(found) = unread.array_windows().position(|bytes| *bytes == START_CODE) else {
+                self.scanned += unread.len().saturating_sub(START_CODE.len() - 1);
+                return;
+            };
+            let at = self.scanned + found;
+            let nal = self.data.get(at + START_CODE.len()..).unwrap_or_default();
+            if nal.len() < head_bytes {
+                self.scanned = at;
+                return;
             }
-            h264::push(&mut data, nal);
+            let role = self.codec.role(nal);
+            self.scanned = at + START_CODE.len();
+            self.on_nal(at, role, on_unit);
         }
-        if has_sets && let Some(config) = self.sets.config() {
-            self.config = Some(Arc::new(config));
-        }
+    }
 
-        let random_access = match first_slice? {
-            by_slice if is_recovery_point => by_slice.max(RandomAccess::Open),
-            RandomAccess::Unmarked if !has_sets => RandomAccess::No,
-            by_slice => by_slice,
+    fn on_nal(&mut self, mut at: usize, role: NalRole, on_unit: &mut impl FnMut(AccessUnit<'_>)) {
+        let begins_unit = match role {
+            NalRole::Delimiter => true,
+            // Slices may come in any order, but only a delimiter can tell that from a late join.
+            NalRole::Slice { is_first: true } => self.has_first_block || !self.is_delimited,
+            NalRole::ParameterSet(_) | NalRole::Prefix => false,
+            // The rest of an access unit whose beginning was missed.
+            _ if self.starts.is_empty() => return,
+            NalRole::Slice { .. } | NalRole::Dependent | NalRole::Filler | NalRole::Other => false,
         };
-        Some(Picture { data: data.freeze(), random_access })
-    }
-
-    /// The configuration by the latest parameter sets.
-    pub(super) const fn config(&self) -> Option<&Arc<VideoConfig>> {
-        self.config.as_ref()
-    }
-}
-
-impl ParameterSets {
-    fn role(&self, nal: &[u8]) -> NalRole {
-        match self {
-            Self::H264(_) => match h264::nal_type(nal) {
-                h264::SPS | h264::PPS => NalRole::ParameterSet,
-                h264::AUD | H264_FILLER => NalRole::Padding,
-                h264::IDR => NalRole::Slice(RandomAccess::Closed),
-                h264::SLICE if is_intra_slice(nal) => NalRole::Slice(RandomAccess::Unmarked),
-                h264::SLICE..h264::IDR => NalRole::Slice(RandomAccess::No),
-                h264::SEI if has_recovery_point(Rbsp::new(nal, 1)) => NalRole::RecoveryPoint,
-                _ => NalRole::Other,
-            },
-            Self::Hevc(_) => match hevc::nal_type(nal) {
-                hevc::VPS | hevc::SPS | hevc::PPS => NalRole::ParameterSet,
-                HEVC_DELIMITER | HEVC_FILLER => NalRole::Padding,
-                // IDR pictures, then the other random access pictures, then all other slices.
-                19 | 20 => NalRole::Slice(RandomAccess::Closed),
-                16..=18 | 21..=23 => NalRole::Slice(RandomAccess::Open),
-                0..=15 | 24..=31 => NalRole::Slice(RandomAccess::No),
-                HEVC_PREFIX_SEI if has_recovery_point(Rbsp::new(nal, 2)) => NalRole::RecoveryPoint,
-                _ => NalRole::Other,
-            },
+        if begins_unit && self.slices_at.is_some() {
+            let end = self.next_at.unwrap_or_else(|| self.with_zero_byte(at));
+            self.cut(end, on_unit);
+            at -= end;
         }
-    }
 
-    fn update(&mut self, set: &[u8]) {
-        if set.len() > SET_BYTES_MAX {
-            return;
-        }
-        match self {
-            Self::H264(sets) => {
-                sets.update_parameter_set(set);
-                sets.sps.truncate(H264_SPS_MAX);
-                sets.pps.truncate(H264_PPS_MAX);
+        self.starts.push(at);
+        match role {
+            NalRole::Delimiter => self.is_delimited = true,
+            NalRole::Slice { is_first } => {
+                self.slices_at.get_or_insert(at);
+                self.has_first_block |= is_first;
+                self.next_at = None;
             }
-            Self::Hevc(sets) => sets.update(set),
+            NalRole::Dependent => self.next_at = None,
+            NalRole::ParameterSet(_) | NalRole::Prefix if self.slices_at.is_some() => {
+                self.next_at = self.next_at.or_else(|| Some(self.with_zero_byte(at)));
+            }
+            NalRole::ParameterSet(_) | NalRole::Prefix | NalRole::Filler | NalRole::Other => {}
         }
     }
 
-    fn config(&self) -> Option<VideoConfig> {
-        match self {
-            Self::H264(sets) if sets.pps.is_empty() => None,
-            Self::H264(sets) => h264::read_config(sets.write()?),
-            Self::Hevc(sets) => sets.config(),
-        }
+    /// Passes on the access unit that ends here.
+    fn cut(&mut self, end: usize, on_unit: &mut impl FnMut(AccessUnit<'_>)) {
+        let timestamps = self.take_timestamps(end);
+        let count = self.starts.partition_point(|start| *start < end);
+        on_unit(AccessUnit {
+            data: self.data.get(..end).unwrap_or_default(),
+            starts: self.starts.get(..count).unwrap_or_default(),
+            timestamps,
+            is_whole: self.has_first_block,
+        });
+
+        self.starts.drain(..count);
+        self.forget(end);
+        self.slices_at = None;
+        self.next_at = None;
+        self.has_first_block = false;
+        self.is_delimited = false;
     }
-}
 
-/// Whether an H.264 slice has the type I (7.4.3).
-fn is_intra_slice(slice: &[u8]) -> bool {
-    let mut bits = Rbsp::new(slice, 1);
-    bits.skip_codes(1).is_some() && matches!(bits.ue(), Some(2 | 7))
-}
+    /// The timestamps of a packet are those of the first access unit that begins in it (ISO/IEC
+    /// 13818-1 2.4.3.7).
+    fn take_timestamps(&mut self, end: usize) -> Option<Timestamps> {
+        let begins = Some(self.with_zero_byte(*self.starts.first()?));
+        if let Some(packet) = self.packets.iter_mut().rfind(|packet| packet.at <= begins)
+            && let Some(timestamps) = packet.timestamps.take()
+        {
+            self.cuts_anywhere |= packet.at < begins;
+            return Some(timestamps);
+        }
+        if self.cuts_anywhere {
+            return None;
+        }
 
-/// Whether one of the messages of an SEI unit is a recovery point.
-fn has_recovery_point(mut messages: Rbsp<'_>) -> bool {
-    while let Some(payload_type) = read_sei_number(&mut messages) {
-        if payload_type == RECOVERY_POINT {
-            return true;
-        }
-        let bits = read_sei_number(&mut messages).and_then(|bytes| bytes.checked_mul(8));
-        if bits.and_then(|bits| messages.skip(bits)).is_none() {
-            break;
-        }
+        // Muxers that give each frame a packet may end the one before with the next delimiter, with
+        // parameter sets or with zeros. Such a packet has no more of the next frame than that.
+        let is_for_this_frame = |index: usize| {
+            let at = self.packets.get(index)?.at?;
+            let bytes = self.data.get(at..)?;
+            let begins_nal = bytes.starts_with(&START_CODE) || bytes.starts_with(&[0, 0, 0, 1]);
+            let next = self.packets.get(index + 1).and_then(|next| next.at);
+            let ends_with_frame = next.unwrap_or(self.data.len()) <= end + DELIMITER_BYTES_MAX;
+            Some(begins_nal && ends_with_frame && Some(at) > begins && Some(at) <= self.slices_at)
+        };
+        let stamped = self.packets.iter().enumerate().filter(|(_, it)| it.timestamps.is_some());
+        let index =
+            stamped.map(|(index, _)| index).find(|it| is_for_this_frame(*it) == Some(true))?;
+        self.packets.get_mut(index)?.timestamps.take()
     }
-    false
-}
 
-/// A type or a size: the sum of bytes up to the first that is not 0xFF.
-fn read_sei_number(messages: &mut Rbsp<'_>) -> Option<u32> {
-    let mut sum = 0_u32;
-    loop {
-        let byte = messages.bits(8)?;
-        sum = sum.checked_add(byte)?;
-        if byte != 0xFF {
-            return Some(sum);
+    /// Where a start code begins, if it has four bytes.
+    fn with_zero_byte(&self, at: usize) -> usize {
+        at.checked_sub(1).filter(|before| self.data.get(*before) == Some(&0)).unwrap_or(at)
+    }
+
+    /// Removes the bytes before a place, and the packets that have no others.
+    fn forget(&mut self, count: usize) {
+        self.data.drain(..count);
+        self.scanned = self.scanned.saturating_sub(count);
+        self.starts.iter_mut().for_each(|start| *start -= count);
+
+        let begun = self.packets.partition_point(|packet| packet.at <= Some(count));
+        self.packets.drain(..begun.saturating_sub(1));
+        for packet in &mut self.packets {
+            packet.at = packet.at.and_then(|at| at.checked_sub(count));
         }
     }
 }

@@ -7,16 +7,21 @@ use proto::media::MediaKind;
 
 use super::{
     DroppedTrack, Output, TsError,
-    access_unit::AccessUnitReader,
-    adts::AdtsReader,
+    audio::{AudioReader, Framing},
     continuity::{Continuity, ContinuityCounter},
+    latm::LatmReader,
+    opus,
     packet::Packet,
-    pes::{Pes, PesAssembler},
+    pes::{Pes, PesAssembler, PesReader},
     tables::{StreamEntry, StreamType},
     video::VideoReader,
 };
-use crate::media::{
-    AudioCodec, AudioConfig, Demuxed, LegacyAudio, LegacyCodec, Time, Unit, VideoCodec, VideoConfig,
+use crate::{
+    media::{
+        AudioCodec, AudioConfig, Demuxed, LegacyAudio, LegacyCodec, Time, Unit, VideoCodec,
+        VideoConfig,
+    },
+    nal::NalCodec,
 };
 
 /// The video or the audio of a program.
@@ -24,7 +29,7 @@ use crate::media::{
 pub(super) struct ElementaryStream {
     pub(super) entry: StreamEntry,
     counter: ContinuityCounter,
-    assembler: PesAssembler,
+    pes: PesReader,
     reader: Reader,
     /// Its latest packet was.
     is_scrambled: bool,
@@ -32,8 +37,13 @@ pub(super) struct ElementaryStream {
 
 #[derive(Clone, Debug)]
 enum Reader {
-    Video(VideoReader),
-    Aac(AdtsReader),
+    Video(Box<VideoReader>),
+    Audio(PesAssembler, AudioTrack),
+}
+
+#[derive(Clone, Debug)]
+enum AudioTrack {
+    Framed(AudioReader),
     /// The transcoder finds the frames. A packet without a timestamp repeats the latest.
     Legacy {
         codec: LegacyCodec,
@@ -46,33 +56,39 @@ impl ElementaryStream {
     /// back. `None`: the stream's type is not carried.
     pub(super) fn open(entry: StreamEntry, output: &mut Output) -> Option<Self> {
         let record = Bytes::new;
-        let video = |codec, access_units| {
+        let video = |codec, nal_codec| {
             let config = VideoConfig { codec, record: record(), width: 0, height: 0 };
-            let reader = Reader::Video(VideoReader::new(access_units));
+            let reader = Reader::Video(Box::new(VideoReader::new(nal_codec)));
             (MediaKind::Video, reader, Demuxed::Unit(Unit::Video(Arc::new(config))))
         };
+        let audio = |track, announcement| {
+            (MediaKind::Audio, Reader::Audio(PesAssembler::default(), track), announcement)
+        };
+        let framed = |codec, framing| {
+            let config = AudioConfig { codec, record: record(), rate_hz: 0, channels: 0 };
+            let announcement = Demuxed::Unit(Unit::Audio(Arc::new(config)));
+            audio(AudioTrack::Framed(AudioReader::new(framing)), announcement)
+        };
         let (kind, reader, announcement) = match entry.stream_type {
-            StreamType::H264 => video(VideoCodec::H264, AccessUnitReader::h264()),
-            StreamType::Hevc => video(VideoCodec::Hevc, AccessUnitReader::hevc()),
-            StreamType::Aac => {
-                let codec = AudioCodec::Aac;
-                let config = AudioConfig { codec, record: record(), rate_hz: 0, channels: 0 };
-                let reader = Reader::Aac(AdtsReader::default());
-                (MediaKind::Audio, reader, Demuxed::Unit(Unit::Audio(Arc::new(config))))
+            StreamType::H264 => video(VideoCodec::H264, NalCodec::H264),
+            StreamType::Hevc => video(VideoCodec::Hevc, NalCodec::Hevc),
+            StreamType::Aac => framed(AudioCodec::Aac, Framing::Adts(None)),
+            StreamType::Latm => framed(AudioCodec::Aac, Framing::Latm(LatmReader::default())),
+            StreamType::Opus { channels } => {
+                framed(AudioCodec::Opus, Framing::Opus(Arc::new(opus::config(channels))))
             }
             StreamType::Legacy(codec) => {
                 let announcement = Demuxed::LegacyAudio(LegacyAudio::announcement(codec));
-                (MediaKind::Audio, Reader::Legacy { codec, pts: None }, announcement)
+                audio(AudioTrack::Legacy { codec, pts: None }, announcement)
             }
             StreamType::Unsupported(..) | StreamType::Unnamed | StreamType::Data => return None,
         };
 
         output.demuxed.push_back(announcement);
-        let assembler = PesAssembler::new(kind);
         Some(Self {
             entry,
             counter: ContinuityCounter::default(),
-            assembler,
+            pes: PesReader::new(kind),
             reader,
             is_scrambled: false,
         })
@@ -94,17 +110,20 @@ impl ElementaryStream {
             output.losses.duplicates += 1;
             return Ok(());
         }
-        if continuity == Continuity::Gap || self.assembler.would_break(packet.is_unit_start) {
+        if continuity == Continuity::Gap || self.pes.would_break(packet.is_unit_start) {
             output.losses.gaps += 1;
             self.discard(output);
         }
 
-        let on_whole = |pes| self.reader.read(pes, output);
-        if !self.assembler.push(packet.payload, packet.is_unit_start, on_whole)? {
+        let Some(part) = self.pes.read(packet.payload, packet.is_unit_start) else {
             output.losses.gaps += 1;
             self.discard(output);
+            return Ok(());
+        };
+        match &mut self.reader {
+            Reader::Video(video) => video.read(&part, output),
+            Reader::Audio(assembler, track) => assembler.push(&part, |pes| track.read(pes, output)),
         }
-        Ok(())
     }
 
     /// An unknown number of packets is lost, which the counter misses if it is a multiple of 16.
@@ -113,44 +132,62 @@ impl ElementaryStream {
         self.discard(output);
     }
 
-    /// Passes on what came last. Many segmenters begin their counters anew after that.
-    pub(super) fn finish(&mut self, output: &mut Output) {
+    /// Many segmenters begin their counters anew with each segment.
+    pub(super) const fn end_segment(&mut self) {
         self.counter.restart();
-        if self.assembler.would_break(true) {
+    }
+
+    /// Passes on what came last.
+    pub(super) fn finish(&mut self, output: &mut Output) {
+        if self.pes.would_break(true) {
             output.losses.gaps += 1;
             self.discard(output);
         }
-        if let Some(pes) = self.assembler.finish() {
-            self.reader.read(pes, output);
+        self.pes.finish();
+        match &mut self.reader {
+            Reader::Video(video) => video.finish(output),
+            Reader::Audio(assembler, track) => {
+                assembler.take().into_iter().for_each(|pes| track.read(pes, output));
+            }
         }
     }
 
     /// Why nothing of it is passed on, although its codec is carried.
-    pub(super) const fn dropped(&self) -> Option<DroppedTrack> {
+    pub(super) fn dropped(&self) -> Option<DroppedTrack> {
         match &self.reader {
             _ if self.is_scrambled => Some(DroppedTrack::Scrambled),
             Reader::Video(video) if video.lacks_keyframes() => Some(DroppedTrack::NoKeyframe),
-            Reader::Aac(aac) if aac.is_unreadable() => Some(DroppedTrack::UnreadableAudio),
-            Reader::Video(_) | Reader::Aac(_) | Reader::Legacy { .. } => None,
+            Reader::Audio(_, AudioTrack::Framed(audio)) if audio.is_unreadable() => {
+                Some(DroppedTrack::UnreadableAudio)
+            }
+            Reader::Video(_) | Reader::Audio(..) => None,
         }
     }
 
     /// Drops the frame in progress, and those that will depend on it.
     fn discard(&mut self, output: &mut Output) {
-        output.losses.frames_dropped += u64::from(self.assembler.discard());
+        self.pes.skip();
         match &mut self.reader {
-            Reader::Video(video) => video.on_gap(),
-            Reader::Aac(aac) => aac.on_gap(),
-            Reader::Legacy { pts, .. } => *pts = None,
+            Reader::Video(video) => video.on_gap(output),
+            Reader::Audio(assembler, track) => {
+                output.losses.frames_dropped += u64::from(assembler.take().is_some());
+                track.on_gap();
+            }
         }
     }
 }
 
-impl Reader {
+impl AudioTrack {
+    fn on_gap(&mut self) {
+        match self {
+            Self::Framed(audio) => audio.on_gap(),
+            Self::Legacy { pts, .. } => *pts = None,
+        }
+    }
+
     fn read(&mut self, pes: Pes, output: &mut Output) {
         match self {
-            Self::Video(video) => video.read(&pes, output),
-            Self::Aac(aac) => aac.read(pes, output),
+            Self::Framed(audio) => audio.read(&pes, output),
             Self::Legacy { codec, pts } => {
                 *pts = pes.timestamps.map(|times| output.clock.unwrap_times(times).1).or(*pts);
                 let audio = pts.map(|pts| LegacyAudio { codec: *codec, pts, data: pes.data });

@@ -6,19 +6,27 @@
 //! are the stream's own: they are unwrapped, and jump where the stream restarts.
 //!
 //! The way of a byte: `packet` finds transport packets; `program` follows the `tables`, which
-//! `section` reassembles; `elementary` checks `continuity` and collects `pes` packets; `video`,
-//! with `access_unit`, and `adts` make frames of them, timed by `clock`.
+//! `section` reassembles; `elementary` checks `continuity` and reads `pes` headers, whose times
+//! `clock` unwraps. Frames are found in the elementary stream, whatever the PES packets do. For
+//! `video`, `access_unit` cuts it, `picture` and `slice_header` read the pieces, and `frame_times`
+//! fills in missing timestamps. `audio` cuts it by the headers of `adts`, `latm` or `opus`.
 
 mod access_unit;
 mod adts;
+mod audio;
 mod clock;
 mod continuity;
 mod elementary;
+mod frame_times;
+mod latm;
+mod opus;
 mod packed;
 mod packet;
 mod pes;
+mod picture;
 mod program;
 mod section;
+mod slice_header;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -29,7 +37,7 @@ use std::{collections::VecDeque, mem};
 use bytes::Bytes;
 
 use self::{
-    adts::AdtsReader,
+    audio::{AudioReader, Framing},
     clock::{ProgramClock, Timestamps},
     packet::{Packet, PacketSplitter, Split},
     pes::Pes,
@@ -45,7 +53,8 @@ const BYTES_MAX: usize = 8 * 1024 * 1024;
 pub struct Demuxer {
     splitter: PacketSplitter,
     program: Program,
-    packed_audio: AdtsReader,
+    /// Set with the first segment of packed audio.
+    packed_audio: Option<AudioReader>,
     output: Output,
 }
 
@@ -78,11 +87,21 @@ impl Demuxer {
         self.program.handle_loss(&mut self.output);
     }
 
-    /// The stream or a segment has ended, so what came last is whole.
+    /// The stream has ended, so what came last is whole.
     ///
     /// # Errors
     /// As [`Self::handle_input`].
     pub fn finish(&mut self) -> Result<(), TsError> {
+        self.end_segment()?;
+        self.program.finish(&mut self.output);
+        Ok(())
+    }
+
+    /// A segment of HLS has ended. Its last frame may go on in the next one.
+    ///
+    /// # Errors
+    /// As [`Self::handle_input`].
+    pub fn end_segment(&mut self) -> Result<(), TsError> {
         let splitter = mem::take(&mut self.splitter);
         if let Some(segment) = splitter.untouched().filter(|bytes| packed::is_packed(bytes)) {
             return self.read_packed_audio(Bytes::copy_from_slice(segment));
@@ -94,7 +113,7 @@ impl Demuxer {
         if splitter.is_within_packet() {
             self.program.handle_loss(&mut self.output);
         }
-        self.program.finish(&mut self.output);
+        self.program.end_segment();
         Ok(())
     }
 
@@ -111,8 +130,10 @@ impl Demuxer {
     /// Why the video or the audio is left out at present, if one is.
     #[must_use]
     pub fn dropped_track(&self) -> Option<DroppedTrack> {
-        let packed = self.packed_audio.is_unreadable().then_some(DroppedTrack::UnreadableAudio);
-        self.program.dropped_track().or(packed)
+        let is_unreadable = self.packed_audio.as_ref().is_some_and(AudioReader::is_unreadable);
+        self.program
+            .dropped_track()
+            .or_else(|| is_unreadable.then_some(DroppedTrack::UnreadableAudio))
     }
 
     fn read_packed_audio(&mut self, segment: Bytes) -> Result<(), TsError> {
@@ -123,8 +144,9 @@ impl Demuxer {
         }
 
         let timestamps = Some(Timestamps { pts: ticks, dts: ticks });
-        self.packed_audio.on_gap();
-        self.packed_audio.read(Pes { timestamps, data }, &mut self.output);
+        let audio = self.packed_audio.get_or_insert_with(|| AudioReader::new(Framing::Adts(None)));
+        audio.on_gap();
+        audio.read(&Pes { timestamps, data }, &mut self.output);
         Ok(())
     }
 }
@@ -139,7 +161,7 @@ pub enum TsError {
     #[error("frame is too large")]
     TooLong,
     /// There is nothing in it that is supported.
-    #[error("the stream has none of H.264, HEVC, AAC, MP3, MP2 and G.711")]
+    #[error("the stream has none of H.264, HEVC, AAC, Opus, MP3, MP2 and G.711")]
     Codecs,
     /// A segment of packed audio has another codec than AAC.
     #[error("packed audio must be AAC")]
@@ -153,7 +175,7 @@ pub enum DroppedTrack {
     #[error("the video is dropped: it is {0}, not H.264 or HEVC")]
     VideoCodec(&'static str),
     /// The audio has the codec of this name.
-    #[error("the audio is dropped: it is {0}, not AAC in ADTS, MP3, MP2 or G.711")]
+    #[error("the audio is dropped: it is {0}, not AAC, Opus, MP3, MP2 or G.711")]
     AudioCodec(&'static str),
     /// A track is marked as private data and nothing else.
     #[error("a track is dropped: the transport stream does not name its codec")]
@@ -164,8 +186,8 @@ pub enum DroppedTrack {
     /// Hundreds of frames have come, and decoding can begin at none.
     #[error("the video is dropped: no key frame with parameter sets arrives whole")]
     NoKeyframe,
-    /// The audio is said to be AAC, but no frame is found in it.
-    #[error("the audio is dropped: it has no ADTS headers with a standard channel layout")]
+    /// The audio is said to be AAC or Opus, but no frame is found in it.
+    #[error("the audio is dropped: it has no frame headers with a standard channel layout")]
     UnreadableAudio,
 }
 

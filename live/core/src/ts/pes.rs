@@ -9,22 +9,36 @@ use super::{BYTES_MAX, TsError, clock::Timestamps};
 const UNCOUNTED_BYTES: usize = 6;
 const FIXED_BYTES: usize = 9;
 
-/// The content of a PES packet; for video, of all those that make one frame.
+/// The content of a whole PES packet.
 #[derive(Clone, Debug)]
 pub(super) struct Pes {
     pub(super) timestamps: Option<Timestamps>,
     pub(super) data: Bytes,
 }
 
-/// Collects the PES packets of one elementary stream.
-///
-/// Audio is whole when it has its stated length. Video is whole when the next frame begins: most
-/// muxers state no length for it, and some split a frame, with the same timestamps or with none.
+/// What one transport packet has of a PES packet's content.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct PesPart<'a> {
+    pub(super) is_first: bool,
+    /// Those of the PES packet, in its first part.
+    pub(super) timestamps: Option<Timestamps>,
+    pub(super) data: &'a [u8],
+    /// The PES packet has reached its stated length.
+    is_last: bool,
+}
+
+/// Reads the PES headers of one elementary stream.
 #[derive(Clone, Debug)]
-pub(super) struct PesAssembler {
+pub(super) struct PesReader {
     kind: MediaKind,
     state: State,
     header: Vec<u8>,
+}
+
+/// Collects PES packets of audio. One is whole when it has its stated length, which shows a loss
+/// that the continuity counter misses, or else when the next begins.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PesAssembler {
     timestamps: Option<Timestamps>,
     data: BytesMut,
 }
@@ -42,15 +56,9 @@ enum State {
     },
 }
 
-impl PesAssembler {
-    pub(super) fn new(kind: MediaKind) -> Self {
-        Self {
-            kind,
-            state: State::Skipping,
-            header: Vec::new(),
-            timestamps: None,
-            data: BytesMut::new(),
-        }
+impl PesReader {
+    pub(super) const fn new(kind: MediaKind) -> Self {
+        Self { kind, state: State::Skipping, header: Vec::new() }
     }
 
     /// Whether something is missing if the next payload begins a packet, or if it does not.
@@ -62,68 +70,47 @@ impl PesAssembler {
         }
     }
 
-    /// Takes a payload, and calls `on_whole` with what it completes. Returns whether it was
-    /// readable; if not, the caller must [`Self::discard`].
-    pub(super) fn push(
+    /// Takes the payload of a transport packet. `None`: its header is unreadable, and the caller
+    /// must [`Self::skip`].
+    pub(super) fn read<'a>(
         &mut self,
-        mut payload: &[u8],
+        mut payload: &'a [u8],
         is_unit_start: bool,
-        mut on_whole: impl FnMut(Pes),
-    ) -> Result<bool, TsError> {
+    ) -> Option<PesPart<'a>> {
         if is_unit_start {
             self.header.clear();
             self.state = State::Header;
         }
 
+        let mut part = PesPart::default();
         if self.state == State::Header {
             payload = self.fill_header(payload);
             if self.header.len() < header_len(&self.header) {
-                return Ok(true);
+                return Some(part);
             }
-            let Some((timestamps, missing)) = read_header(&self.header) else { return Ok(false) };
-
-            let is_same_frame = self.kind == MediaKind::Video
-                && (timestamps.is_none() || timestamps == self.timestamps);
-            if !is_same_frame {
-                self.take().into_iter().for_each(&mut on_whole);
-                self.timestamps = timestamps;
-            }
+            let (timestamps, missing) = read_header(&self.header)?;
+            part = PesPart { is_first: true, timestamps, ..part };
             self.state = State::Data { missing };
         }
+        let State::Data { missing } = self.state else { return Some(part) };
 
-        let State::Data { missing } = self.state else { return Ok(true) };
-        if self.data.len() + payload.len() > BYTES_MAX {
-            return Err(TsError::TooLong);
-        }
-        self.data.extend_from_slice(payload);
-
-        // Some muxers let the length of a long packet overflow, so more than that may come.
-        let is_exact = missing == Some(payload.len());
+        // Some muxers let the length of a long packet of video overflow, so more may come.
+        let is_last = missing == Some(payload.len()) && self.kind == MediaKind::Audio;
         let missing = missing.and_then(|missing| missing.checked_sub(payload.len()));
-        self.state = State::Data { missing };
-        if is_exact && self.kind == MediaKind::Audio {
-            self.finish().into_iter().for_each(on_whole);
-        }
-        Ok(true)
+        self.state = if is_last { State::Between } else { State::Data { missing } };
+        Some(PesPart { data: payload, is_last, ..part })
     }
 
-    /// Returns what was collected as whole.
-    pub(super) fn finish(&mut self) -> Option<Pes> {
+    /// The stream has ended, so the next payload should begin a packet.
+    pub(super) fn finish(&mut self) {
         if self.state != State::Skipping {
             self.state = State::Between;
         }
-        self.take()
     }
 
-    /// Drops what was collected, and skips to the next packet. Returns whether there was any.
-    pub(super) fn discard(&mut self) -> bool {
+    /// Skips to the next packet.
+    pub(super) const fn skip(&mut self) {
         self.state = State::Skipping;
-        self.take().is_some()
-    }
-
-    fn take(&mut self) -> Option<Pes> {
-        let timestamps = self.timestamps.take();
-        (!self.data.is_empty()).then(|| Pes { timestamps, data: self.data.split().freeze() })
     }
 
     /// Moves what belongs to the header out of a payload, and returns the rest.
@@ -135,6 +122,34 @@ impl PesAssembler {
             payload = rest;
         }
         payload
+    }
+}
+
+impl PesAssembler {
+    /// Takes the next part, and calls `on_whole` with what it completes.
+    pub(super) fn push(
+        &mut self,
+        part: &PesPart<'_>,
+        mut on_whole: impl FnMut(Pes),
+    ) -> Result<(), TsError> {
+        if part.is_first {
+            self.take().into_iter().for_each(&mut on_whole);
+            self.timestamps = part.timestamps;
+        }
+        if self.data.len() + part.data.len() > BYTES_MAX {
+            return Err(TsError::TooLong);
+        }
+        self.data.extend_from_slice(part.data);
+        if part.is_last {
+            self.take().into_iter().for_each(on_whole);
+        }
+        Ok(())
+    }
+
+    /// What was collected, if anything.
+    pub(super) fn take(&mut self) -> Option<Pes> {
+        let timestamps = self.timestamps.take();
+        (!self.data.is_empty()).then(|| Pes { timestamps, data: self.data.split().freeze() })
     }
 }
 

@@ -53,6 +53,10 @@ impl Program {
         self.streams().for_each(|stream| stream.handle_loss(output));
     }
 
+    pub(super) fn end_segment(&mut self) {
+        self.streams().for_each(ElementaryStream::end_segment);
+    }
+
     pub(super) fn finish(&mut self, output: &mut Output) {
         self.streams().for_each(|stream| stream.finish(output));
     }
@@ -89,14 +93,16 @@ impl Program {
             return Ok(());
         }
 
-        // H.264 plays in more places than HEVC, and AAC needs no transcoder.
+        // H.264 plays in more places than HEVC, AAC needs no transcoder, and few players know Opus.
         let find = |is_wanted: fn(StreamType) -> bool| {
             entries.iter().copied().find(|entry| is_wanted(entry.stream_type))
         };
         let video = find(|codec| codec == StreamType::H264)
             .or_else(|| find(|codec| codec == StreamType::Hevc));
         let audio = find(|codec| codec == StreamType::Aac)
-            .or_else(|| find(|codec| matches!(codec, StreamType::Legacy(_))));
+            .or_else(|| find(|codec| codec == StreamType::Latm))
+            .or_else(|| find(|codec| matches!(codec, StreamType::Legacy(_))))
+            .or_else(|| find(|codec| matches!(codec, StreamType::Opus { .. })));
         let missing = match (video, audio) {
             (None, None) => return Err(TsError::Codecs),
             (None, Some(_)) => Some(MediaKind::Video),

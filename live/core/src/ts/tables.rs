@@ -13,6 +13,9 @@ const LANGUAGE: u8 = 0x0A;
 const AC3: u8 = 0x6A;
 const ENHANCED_AC3: u8 = 0x7A;
 const DTS: u8 = 0x7B;
+const EXTENSION: u8 = 0x7F;
+/// The extension that has the channel configuration of Opus.
+const OPUS_AUDIO: u8 = 0x80;
 
 /// An entry of the program association table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +38,12 @@ pub(super) enum StreamType {
     Hevc,
     /// AAC behind ADTS headers.
     Aac,
+    /// AAC in LATM.
+    Latm,
+    /// With one or two channels.
+    Opus {
+        channels: u8,
+    },
     Legacy(LegacyCodec),
     /// Audio or video that cannot be carried, with the name of its codec.
     Unsupported(MediaKind, &'static str),
@@ -88,6 +97,7 @@ fn stream_type(code: u8, descriptors: &[u8]) -> StreamType {
         0x1B => StreamType::H264,
         0x24 => StreamType::Hevc,
         0x0F => StreamType::Aac,
+        0x11 => StreamType::Latm,
         0x03 | 0x04 => StreamType::Legacy(LegacyCodec::Mpeg),
         // As cameras number them, after GB/T 28181.
         0x90 => StreamType::Legacy(LegacyCodec::Alaw(PcmFormat::TELEPHONE)),
@@ -99,7 +109,6 @@ fn stream_type(code: u8, descriptors: &[u8]) -> StreamType {
         0x33 => video("VVC"),
         0x42 | 0xD2 | 0xD4 => video("AVS"),
         0xEA => video("VC-1"),
-        0x11 => audio("AAC in LATM"),
         0x81 => audio("AC-3"),
         0x82 => audio("DTS"),
         0x87 => audio("E-AC-3"),
@@ -109,17 +118,15 @@ fn stream_type(code: u8, descriptors: &[u8]) -> StreamType {
 }
 
 /// What the descriptors of private data say that it is.
-fn private_stream_type(mut descriptors: &[u8]) -> StreamType {
+fn private_stream_type(descriptors: &[u8]) -> StreamType {
     let audio = |name| StreamType::Unsupported(MediaKind::Audio, name);
     let mut stream_type = StreamType::Unnamed;
-    while let [tag, len, rest @ ..] = descriptors
-        && let Some((content, next)) = rest.split_at_checked(usize::from(*len))
-    {
-        match (*tag, content.first_chunk::<4>()) {
+    for (tag, content) in each_descriptor(descriptors) {
+        match (tag, content.first_chunk::<4>()) {
             (AC3, _) | (REGISTRATION, Some(b"AC-3")) => return audio("AC-3"),
             (ENHANCED_AC3, _) | (REGISTRATION, Some(b"EAC3")) => return audio("E-AC-3"),
             (DTS, _) => return audio("DTS"),
-            (REGISTRATION, Some(b"Opus")) => return audio("Opus"),
+            (REGISTRATION, Some(b"Opus")) => return opus_stream_type(descriptors),
             (REGISTRATION, Some(b"BSSD")) => return audio("SMPTE 302M"),
             (REGISTRATION, Some(b"AV01")) => {
                 return StreamType::Unsupported(MediaKind::Video, "AV1");
@@ -127,7 +134,29 @@ fn private_stream_type(mut descriptors: &[u8]) -> StreamType {
             (LANGUAGE, _) => {}
             _ => stream_type = StreamType::Data,
         }
-        descriptors = next;
     }
     stream_type
+}
+
+fn opus_stream_type(descriptors: &[u8]) -> StreamType {
+    let channel_config = each_descriptor(descriptors).find_map(|descriptor| match descriptor {
+        (EXTENSION, [OPUS_AUDIO, code, ..]) => Some(*code),
+        _ => None,
+    });
+    match channel_config {
+        Some(1) => StreamType::Opus { channels: 1 },
+        // 0 is two mono channels in one stereo stream.
+        Some(0 | 2) | None => StreamType::Opus { channels: 2 },
+        Some(_) => StreamType::Unsupported(MediaKind::Audio, "multichannel Opus"),
+    }
+}
+
+/// The tag and the content of each descriptor.
+fn each_descriptor(mut bytes: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
+    std::iter::from_fn(move || {
+        let [tag, len, rest @ ..] = bytes else { return None };
+        let (content, next) = rest.split_at_checked(usize::from(*len))?;
+        bytes = next;
+        Some((*tag, content))
+    })
 }

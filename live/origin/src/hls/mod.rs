@@ -34,7 +34,7 @@ pub use self::{
 use crate::{
     StreamRegistry,
     clock::Clock,
-    registry::{FaultStage, StreamError},
+    registry::{DropReport, FaultStage, Output, StreamError},
     request::StreamRequest,
 };
 
@@ -163,6 +163,7 @@ impl Hls {
     ) {
         let Config { always, idle, unwatched, settings, .. } = self.shared.config;
         let mut fault = None;
+        let mut drops = DropReport::new(self.shared.registry.clone(), name.clone(), Output::Hls);
         let began_here = !viewer.is_copy();
         while let Some(chunk) = viewer.next().await {
             let is_watched = making.idle_for(self.shared.clock.now()) <= idle;
@@ -178,6 +179,7 @@ impl Hls {
             }
             let window = if is_watched { settings.window } else { unwatched };
             let found = making.push(&chunk, viewer.behind(), window);
+            drops.add([viewer.take_dropped(), making.take_dropped()]);
             if found != fault {
                 fault = found;
                 let text = fault.map(|fault| format!("HLS cannot carry the stream: {fault}"));
@@ -186,6 +188,8 @@ impl Hls {
         }
         drop(viewer);
         making.end();
+        drops.add([making.take_dropped()]);
+        drop(drops);
         tokio::time::sleep(KEPT_AFTER_END).await;
         self.forget(&name, &making);
     }

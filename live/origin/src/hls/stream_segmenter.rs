@@ -7,6 +7,7 @@ use std::{
 
 use bytes::Bytes;
 use live_core::{
+    dropped::Dropped,
     gop_cache::Chunk,
     hls::{File, Follower, LiveEdge, Segmenter, Settings, Variant},
     media::Unit,
@@ -96,6 +97,11 @@ impl StreamSegmenter {
     /// Why the stream cannot be segmented, if it cannot.
     pub(super) fn fault(&self) -> Option<Mp4Error> {
         self.segmenter.read().fault()
+    }
+
+    /// What was left out since the last call.
+    pub(super) fn take_dropped(&self) -> Dropped {
+        self.segmenter.write().take_dropped()
     }
 
     pub(super) fn end(&self) {

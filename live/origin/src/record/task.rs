@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::{Event, RecordingSource, RecordingsInner, disk::Disk};
 use crate::{
     clock::{Clock, unix_ms, unix_ms_before},
-    registry::{FaultStage, Viewer},
+    registry::{DropReport, FaultStage, Output, Viewer},
 };
 
 /// A stream that begins is found within this time; the registry keeps its beginning for longer.
@@ -25,6 +25,7 @@ pub(super) struct RecordingTask {
     stream: StreamName,
     subject: RecordingSource,
     recorder: Recorder,
+    drops: DropReport,
     disk: Disk,
     clock: Clock,
     /// Why the stream cannot be muxed, as last reported.
@@ -44,6 +45,7 @@ impl RecordingTask {
         recorder: Recorder,
     ) -> Self {
         Self {
+            drops: DropReport::new(shared.registry.clone(), stream.clone(), Output::Recording),
             shared,
             stream,
             subject,
@@ -97,10 +99,12 @@ impl RecordingTask {
                 chunk = viewer.next() => chunk,
             };
             let Some(chunk) = chunk else { return false };
+            self.drops.add([viewer.take_dropped()]);
             self.push(&chunk, viewer.behind()).await;
         }
         // What had come by then belongs to the recording.
         while let Some(Some(chunk)) = viewer.next().now_or_never() {
+            self.drops.add([viewer.take_dropped()]);
             self.push(&chunk, viewer.behind()).await;
         }
         true
@@ -152,6 +156,7 @@ impl RecordingTask {
 
     /// Does on the disk what the recorder has decided.
     async fn write(&mut self) {
+        self.drops.add([self.recorder.take_dropped()]);
         let now = self.clock.now();
         if self.failed_until.is_some_and(|until| now < until) {
             self.recorder.abandon();

@@ -148,6 +148,10 @@ impl Player {
             had_keyframe: false,
             ready: VecDeque::new(),
         };
+        // The library keeps one PPS, so the first frame may displace that of the description.
+        if let Some(video) = player.tracks.video {
+            player.emit_video_config(video);
+        }
         player.emit_audio_config()?;
         Ok(player)
     }

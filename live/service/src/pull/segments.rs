@@ -94,7 +94,7 @@ impl Segments {
                     Some(bytes) => self.demuxer.handle_input(&bytes)?,
                     None => {
                         self.segment = None;
-                        self.demuxer.finish()?;
+                        self.demuxer.end_segment()?;
                     }
                 }
                 self.monitor.check(&mut self.demuxer);
@@ -102,7 +102,11 @@ impl Segments {
             }
             match self.waiting.pop_front() {
                 Some(url) => self.segment = Some(http_get(url, self.inside).await?),
-                None if self.ended => return Err(PullError::Ended),
+                None if self.ended => {
+                    // Only now is it certain that the last frame is whole.
+                    self.demuxer.finish()?;
+                    return self.demuxer.poll().ok_or(PullError::Ended);
+                }
                 None => self.look().await?,
             }
         }

@@ -92,9 +92,15 @@ impl H264 {
     }
 
     pub(super) fn end(&mut self) -> Option<AssembledFrame> {
-        self.renew();
         let keyframe = std::mem::take(&mut self.keyframe);
-        let data = self.data.split().freeze();
+        let mut data = BytesMut::new();
+        // Decoders get the sets of a configuration only with key frames.
+        for set in self.sps.iter().chain(&self.pps).filter(|_| !keyframe) {
+            h264::push(&mut data, set);
+        }
+        data.unsplit(self.data.split());
+        let data = data.freeze();
+        self.renew();
         let begun = std::mem::take(&mut self.begun);
         let config = self.config.as_ref().filter(|_| begun)?;
         Some((keyframe, data, Arc::clone(config)))

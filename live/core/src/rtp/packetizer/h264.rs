@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::PAYLOAD_BYTES_MAX;
 use crate::{
-    h264::{AUD, Config, PPS, SPS, nal_type, nals},
+    h264::{AUD, Config, nal_type, nals},
     media::Frame,
 };
 
@@ -33,9 +33,8 @@ impl H264 {
             self.put_sets(&mut out);
         }
         for nal in nals(&frame.data) {
-            // Those of the configuration have been sent, delimiters are for streams without
-            // packets.
-            if !matches!(nal_type(nal), 0 | SPS | PPS | AUD) {
+            // Delimiters are for streams without packets.
+            if !matches!(nal_type(nal), 0 | AUD) {
                 put(nal, &mut out);
             }
         }

@@ -5,8 +5,8 @@ use proto::media::MediaKind;
 use super::{
     Outcome,
     muxer::{
-        AAC, AUDIO, FRAME_TICKS, H264, IDR, INTER, INTRA, Muxer, SETS, VIDEO, adts, pes, picture,
-        sized_pes,
+        AAC, AUDIO, FRAME_TICKS, H264, IDR, INTER, INTRA, Muxer, SETS, VIDEO, adts, from_bits, pes,
+        picture, sized_pes,
     },
 };
 use crate::{
@@ -41,7 +41,7 @@ fn reordered(muxer: &mut Muxer, pictures: &[(&[u8], [u8; 2], u8)]) {
 }
 
 #[test]
-fn both_tracks_are_announced_and_parameter_sets_go_into_the_configuration() {
+fn both_tracks_are_announced_and_parameter_sets_make_the_configuration() {
     let mut muxer = Muxer::with(&[H264, AAC]);
     muxer.video(0, &picture(&[&[0, 0, 0, 1, 9, 0xF0][..], &SETS].concat(), IDR, 0, 500));
 
@@ -54,7 +54,7 @@ fn both_tracks_are_announced_and_parameter_sets_go_into_the_configuration() {
     };
     assert!(video.record.is_empty() && audio.record.is_empty());
     assert_eq!((config.width, config.height), (642, 358));
-    assert_eq!(h264::nals(&frame.data).map(<[u8]>::len).collect::<Vec<_>>(), [502]);
+    assert_eq!(h264::nals(&frame.data).map(<[u8]>::len).collect::<Vec<_>>(), [25, 4, 502]);
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_frame_may_be_split_into_pes_packets_and_a_header_into_transport_packets() {
 
     let outcome = Outcome::of(&muxer.bytes());
     assert_eq!(outcome.video(), [0, 1]);
-    assert_eq!(outcome.frames(MediaKind::Video)[0].data[4..], slice[3..]);
+    assert_eq!(outcome.frames(MediaKind::Video)[0].data[SETS.len() + 4..], slice[3..]);
     assert_eq!(outcome.losses, Losses::default());
 }
 
@@ -177,6 +177,54 @@ fn aac_is_found_behind_other_bytes_and_reported_if_it_never_is() {
     let outcome = Outcome::of(&muxer.bytes());
     assert_eq!(outcome.numbers(MediaKind::Audio), [1]);
     assert_eq!(outcome.dropped_track, None);
+}
+
+#[test]
+fn aac_is_found_when_every_pes_packet_is_shorter_than_a_frame() {
+    let audio = [adts(0, 50), adts(1, 50), adts(2, 50)].concat();
+    let mut muxer = Muxer::with(&[AAC]);
+    for (ticks, part) in (0..).zip(audio[10..].chunks(20)) {
+        muxer.write(AUDIO, &sized_pes(ticks, part));
+    }
+    assert_eq!(Outcome::of(&muxer.bytes()).numbers(MediaKind::Audio), [1, 2]);
+}
+
+#[test]
+fn opus_is_read_behind_its_control_headers() {
+    // 20 ms each: one with a trim at its start, one of 300 bytes, and one with an extension.
+    let packet = |number: u8, len| [vec![0xF8], vec![0x80 | number; len]].concat();
+    let audio = [
+        [&[0x7F, 0xF0, 10, 1, 0x38][..], &packet(0, 9)].concat(),
+        [&[0x7F, 0xE0, 255, 45][..], &packet(1, 299)].concat(),
+        [&[0x7F, 0xE4, 10, 2, 7, 7][..], &packet(2, 9)].concat(),
+    ];
+    let mut muxer = Muxer::with(&[(6, AUDIO, b"\x05\x04Opus\x7F\x02\x80\x01")]);
+    muxer.write(AUDIO, &sized_pes(0, &audio.concat()));
+
+    let outcome = Outcome::of(&muxer.bytes());
+    let Demuxed::Unit(Unit::Audio(config)) = &outcome.demuxed[1] else { panic!("no config") };
+    let frames = outcome.frames(MediaKind::Audio);
+    assert_eq!(config.channels, 1);
+    assert_eq!(times_ms(&frames), [0, 20, 40]);
+    let packets: Vec<_> = frames.iter().map(|frame| frame.data.to_vec()).collect();
+    assert_eq!(packets, [packet(0, 9), packet(1, 299), packet(2, 9)]);
+}
+
+#[test]
+fn latm_of_version_1_may_have_several_packets_in_a_frame() {
+    let record = "00010001 10010000";
+    // Version 1 with two subframes and a record of 16 bits, then two packets of one byte.
+    let mux = format!("0 1 0 00 11111111 1 000001 0000 000 00 00010000 {record} 000 11111111 0 0");
+    let element = from_bits(&format!("{mux} 00000001 10000000 00000001 10000001"));
+    let header = [0x56, 0xE0, u8::try_from(element.len()).unwrap()];
+    let mut muxer = Muxer::with(&[(0x11, AUDIO, &[])]);
+    muxer.write(AUDIO, &sized_pes(0, &[&header[..], &element].concat()));
+
+    let outcome = Outcome::of(&muxer.bytes());
+    let Demuxed::Unit(Unit::Audio(config)) = &outcome.demuxed[1] else { panic!("no config") };
+    assert_eq!(config.record, from_bits(record));
+    assert_eq!(outcome.numbers(MediaKind::Audio), [0, 1]);
+    assert_eq!(times_ms(&outcome.frames(MediaKind::Audio)), [0, 21]);
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn each_segment_may_count_anew() {
 
     let mut demuxer = Demuxer::default();
     demuxer.handle_input(&seven_frames().bytes()).unwrap();
-    demuxer.finish().unwrap();
+    demuxer.end_segment().unwrap();
     demuxer.handle_input(&second.bytes()).unwrap();
     assert_eq!(Outcome::at_end(&mut demuxer).video(), [0, 1, 2, 3, 4, 5, 6, 7, 8]);
 }

@@ -1,5 +1,6 @@
 //! Tests of the MPEG-TS demuxer.
 
+mod boundaries;
 mod codecs;
 mod loss;
 mod muxer;

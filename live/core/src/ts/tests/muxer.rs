@@ -92,6 +92,13 @@ pub(super) fn picture(prefix: &[u8], slice: [u8; 2], number: u8, len: usize) -> 
     [prefix, &[0, 0, 1], &slice, &vec![0x80 | number; len]].concat()
 }
 
+/// The bytes of binary digits, filled up with zeros. Spaces are ignored.
+pub(super) fn from_bits(digits: &str) -> Vec<u8> {
+    let bits: Vec<u8> = digits.bytes().filter(|digit| *digit != b' ').map(|it| it & 1).collect();
+    let byte = |bits: &[u8]| bits.iter().fold(0, |byte, bit| byte << 1 | bit) << (8 - bits.len());
+    bits.chunks(8).map(byte).collect()
+}
+
 /// A frame of AAC at 48 kHz, filled like a [`picture`].
 pub(super) fn adts(number: u8, len: usize) -> Vec<u8> {
     let record = aac::config(48_000, 2).unwrap().record;

@@ -85,8 +85,8 @@ fn a_track_of_another_codec_is_named() {
 
     assert_eq!(dropped(&[H264, (0x81, AUDIO, &[])]), Some(DroppedTrack::AudioCodec("AC-3")));
     assert_eq!(
-        dropped(&[H264, (6, AUDIO, b"\x05\x04Opus")]),
-        Some(DroppedTrack::AudioCodec("Opus"))
+        dropped(&[H264, (6, AUDIO, b"\x05\x04Opus\x7F\x02\x80\x06")]),
+        Some(DroppedTrack::AudioCodec("multichannel Opus"))
     );
     assert_eq!(dropped(&[H264, (6, AUDIO, &[])]), Some(DroppedTrack::Unnamed));
     assert_eq!(dropped(&[(2, 0x200, &[]), AAC]), Some(DroppedTrack::VideoCodec("MPEG-2")));
