@@ -10,3 +10,5 @@ mod recordings;
 mod rtmp;
 #[cfg(test)]
 mod rtsp;
+#[cfg(test)]
+mod seeded;

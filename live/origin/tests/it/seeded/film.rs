@@ -1,0 +1,159 @@
+//! What one seed's encoder sends.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use live_core::media::{AudioConfig, Frame, Time};
+
+use super::{
+    Dice,
+    clips::{Clips, Coding, GOP_FRAMES, GOPS, Picture},
+};
+
+/// The protocol in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Way {
+    /// MPEG-TS in one piece.
+    Srt,
+    /// MPEG-TS in segments.
+    HlsPull,
+    /// FLV, with new parameter sets in the frames.
+    Rtmp,
+    /// FLV, with a sequence header for new parameter sets. RTSP's library passes them on like that.
+    RtmpWithHeaders,
+    Rtp,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Sound {
+    None,
+    Aac,
+    /// In MPEG-TS; plain AAC elsewhere.
+    Latm,
+    Opus,
+}
+
+/// The choices that a failure prints. The dice decide the details.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Plan {
+    pub(super) way: Way,
+    pub(super) coding: Coding,
+    pub(super) sound: Sound,
+    /// The PPS changes before one picture in so many.
+    pps_changes_every: Option<usize>,
+    /// The GOP that has another size than those before.
+    pub(super) resized_at: Option<usize>,
+    /// When stereo becomes mono.
+    pub(super) mono_from: Option<Time>,
+    /// The picture before which the video pauses, and for how many microseconds.
+    pub(super) pause: Option<(usize, u64)>,
+}
+
+impl Plan {
+    pub(super) fn draw(dice: &mut Dice) -> Self {
+        use Way::{HlsPull, Rtmp, RtmpWithHeaders, Rtp, Srt};
+        let way = dice.pick(&[Srt, Srt, HlsPull, Rtmp, RtmpWithHeaders, Rtp]);
+        let sounds = [Sound::None, Sound::Aac, Sound::Aac, Sound::Latm, Sound::Opus];
+        let (coding, sound) = match way {
+            Rtp => (Coding::Baseline, Sound::Opus),
+            _ => (dice.pick(&Coding::ALL), dice.pick(&sounds)),
+        };
+
+        // With B-frames, a pause needs a key frame.
+        let pauses_in = if coding == Coding::Baseline { dice.below(GOP_FRAMES) } else { 0 };
+        let pauses_at = (1 + dice.below(GOPS - 1)) * GOP_FRAMES + pauses_in;
+        let is_aac = matches!(sound, Sound::Aac | Sound::Latm);
+        Self {
+            way,
+            coding,
+            sound,
+            pps_changes_every: dice.pick(&[None, Some(3), Some(15), Some(50)]),
+            resized_at: dice.one_in(4).then(|| 1 + dice.below(GOPS - 1)),
+            mono_from: (is_aac && dice.one_in(3)).then(|| Time(500_000 + dice.us_below_ms(2_500))),
+            pause: dice.one_in(3).then(|| (pauses_at, 200_000 + dice.us_below_ms(8_000))),
+        }
+    }
+}
+
+/// A picture with the parameter sets that it needs.
+#[derive(Clone, Debug)]
+pub(super) struct FilmPicture {
+    pub(super) picture: Picture,
+    /// All that are in force.
+    pub(super) sets: Vec<Bytes>,
+    /// Those that are sent with it.
+    pub(super) sent_sets: Vec<Bytes>,
+}
+
+impl FilmPicture {
+    pub(super) fn nals(&self) -> impl Iterator<Item = &Bytes> {
+        self.sent_sets.iter().chain(&self.picture.nals)
+    }
+
+    /// Its NAL units behind start codes, of which the first has four bytes.
+    pub(super) fn annex_b(&self) -> Vec<u8> {
+        let units = self.nals().flat_map(|nal| [0, 0, 1].iter().chain(nal.iter()));
+        [&0].into_iter().chain(units).copied().collect()
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Film {
+    pub(super) video: Vec<FilmPicture>,
+    pub(super) audio: Vec<(Arc<AudioConfig>, Frame)>,
+}
+
+impl Film {
+    pub(super) fn make(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Self {
+        let video = make_video(plan, clips, dice);
+        let (first, last) = (&video[0].picture, &video[video.len() - 1].picture);
+        let [stereo, mono] = match plan.sound {
+            Sound::None => return Self { video, audio: Vec::new() },
+            Sound::Aac | Sound::Latm => clips.aac.each_ref(),
+            Sound::Opus => [&clips.opus; 2],
+        };
+
+        let mut audio = Vec::new();
+        for (index, frame) in stereo.frames.iter().enumerate() {
+            let clip = if plan.mono_from.is_some_and(|at| frame.dts >= at) { mono } else { stereo };
+            if (first.pts..=last.dts).contains(&frame.dts) {
+                audio.push((Arc::clone(&clip.config), clip.frames[index].clone()));
+            }
+        }
+        Self { video, audio }
+    }
+}
+
+fn make_video(plan: &Plan, clips: &Clips, dice: &mut Dice) -> Vec<FilmPicture> {
+    let clips = clips.video(plan.coding);
+    let repeats_sets = dice.one_in(2);
+    let mut has_other_pps = false;
+    let mut video: Vec<FilmPicture> = Vec::new();
+    for index in 0..GOPS * GOP_FRAMES {
+        let is_resized = plan.resized_at.is_some_and(|gop| index >= gop * GOP_FRAMES);
+        let clip = &clips.sizes[usize::from(is_resized)];
+        let mut picture = clip.pictures[index].clone();
+        if let Some((_, pause_us)) = plan.pause.filter(|(at, _)| index >= *at) {
+            picture.dts.0 += pause_us;
+            picture.pts.0 += pause_us;
+        }
+
+        // Key frames are where encoders change most.
+        let every = plan.pps_changes_every.map(|every| if picture.keyframe { 2 } else { every });
+        has_other_pps ^= every.is_some_and(|every| dice.one_in(every));
+        let mut sets = clip.sets.clone();
+        let pps_at = sets.len() - 1;
+        if has_other_pps {
+            sets[pps_at] = clips.other_pps.clone();
+        }
+
+        let sent_sets = match video.last().map(|before| &before.sets) {
+            _ if picture.keyframe && repeats_sets => sets.clone(),
+            Some(before) if *before == sets => Vec::new(),
+            Some(before) if before[..pps_at] == sets[..pps_at] => sets[pps_at..].to_vec(),
+            Some(_) | None => sets.clone(),
+        };
+        video.push(FilmPicture { picture, sets, sent_sets });
+    }
+    video
+}

@@ -1,0 +1,156 @@
+//! Has FFmpeg decode the encoder's video and every output, and compares them.
+//!
+//! Pictures are compared as decoded. Audio is compared as packets, because a decoder's samples
+//! depend on where it began.
+
+use std::{collections::BTreeMap, fmt::Write as _, path::Path};
+
+use super::{
+    clips::Coding,
+    film::{Film, Plan},
+    outputs::Output,
+};
+use crate::parts;
+
+/// How far the frames of one piece may be moved against each other, in microseconds.
+const OUT_OF_SYNC_US_MAX: i64 = 80_000;
+/// A longer pause of the video makes HLS go on without it, in microseconds.
+const HLS_PAUSE_US_MAX: u64 = 4_000_000;
+
+/// A picture or a packet of audio, by its size and checksum.
+type FrameKey = (u32, u32);
+
+/// What FFmpeg found in one file, each with its presentation time in microseconds.
+type Listing = Vec<(FrameKey, i64)>;
+
+pub(super) async fn compare(plan: &Plan, film: &Film, outputs: &[Output]) -> Result<(), String> {
+    let video: Vec<u8> = film.video.iter().flat_map(|picture| picture.annex_b()).collect();
+    let pieces = outputs.iter().flat_map(|output| &output.pieces);
+    let format = if plan.coding == Coding::Hevc { "hevc" } else { "h264" };
+    let mut listings = decode(format, [&video].into_iter().chain(pieces)).await?.into_iter();
+    let sent = sent_frames(film, &listings.next().unwrap());
+
+    for output in outputs {
+        let listings: Vec<Listing> = listings.by_ref().take(output.pieces.len()).collect();
+        check_frames(&sent, &listings, output.dropped)
+            .and_then(|()| check_continuity(plan, output))
+            .map_err(|fault| format!("{}: {fault}", output.name))?;
+    }
+    Ok(())
+}
+
+/// When the encoder wanted each frame to be shown or heard.
+fn sent_frames(film: &Film, pictures: &Listing) -> BTreeMap<FrameKey, i64> {
+    let mut shown: Vec<_> = film.video.iter().map(|it| it.picture.pts).collect();
+    shown.sort_unstable();
+    let video = pictures.iter().map(|(key, _)| *key).zip(shown);
+    let audio = film.audio.iter().map(|(_, frame)| (key_of(&frame.data), frame.pts));
+    let sent: BTreeMap<_, _> =
+        video.chain(audio).map(|(key, at)| (key, at.0.cast_signed())).collect();
+    assert_eq!(sent.len(), film.video.len() + film.audio.len(), "all frames decode, and differ");
+    sent
+}
+
+/// The checksum of FFmpeg's `framecrc`: Adler-32 that begins with 0.
+fn key_of(packet: &[u8]) -> FrameKey {
+    let (low, high) = packet.iter().fold((0, 0), |(low, high), byte| {
+        let low = (low + u32::from(*byte)) % 65_521;
+        (low, (high + low) % 65_521)
+    });
+    (u32::try_from(packet.len()).unwrap(), high << 16 | low)
+}
+
+fn check_frames(
+    sent: &BTreeMap<FrameKey, i64>,
+    listings: &[Listing],
+    dropped: u64,
+) -> Result<(), String> {
+    let mut missing = sent.clone();
+    for listing in listings {
+        let mut shifts = Vec::new();
+        for (key, at) in listing {
+            let Some(sent_at) = missing.remove(key) else {
+                return Err(format!("the frame {key:?} at {at} us was not sent, or came twice"));
+            };
+            shifts.push((at - sent_at, sent_at));
+        }
+        let (Some(least), Some(most)) = (shifts.iter().min(), shifts.iter().max()) else {
+            return Err("a piece is empty".to_owned());
+        };
+        if most.0 - least.0 > OUT_OF_SYNC_US_MAX {
+            return Err(format!("out of sync: (shift, time) is {least:?} and {most:?}"));
+        }
+    }
+    if missing.len() as u64 == dropped {
+        return Ok(());
+    }
+    let first = missing.values().min();
+    Err(format!("{} frames are missing from {first:?} us on, {dropped} counted", missing.len()))
+}
+
+/// Parameter sets and packets never excuse a loss or a new piece.
+fn check_continuity(plan: &Plan, output: &Output) -> Result<(), String> {
+    let is_hls = output.name == "HLS";
+    let is_paused = is_hls && plan.pause.is_some_and(|(_, us)| us > HLS_PAUSE_US_MAX);
+    let changes = usize::from(plan.resized_at.is_some()) + usize::from(plan.mono_from.is_some());
+    let pieces_max = 1 + changes + 2 * usize::from(is_paused);
+    let may_drop = is_paused || (is_hls && plan.mono_from.is_some());
+    if output.pieces.len() > pieces_max || (output.dropped > 0 && !may_drop) {
+        return Err(format!("{} pieces, {} frames dropped", output.pieces.len(), output.dropped));
+    }
+    Ok(())
+}
+
+/// Lists all files with one process, whose start costs more than its work. The first is the bare
+/// video in this `format`.
+async fn decode(
+    format: &str,
+    files: impl Iterator<Item = &Vec<u8>>,
+) -> Result<Vec<Listing>, String> {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str, index: usize| folder.path().join(format!("{name}{index}"));
+    let mut inputs = format!("-v error -copyts -filter_threads 1 -f {format}");
+    let mut outputs = String::new();
+    let mut count = 0;
+    for (index, file) in files.enumerate() {
+        std::fs::write(path("in", index), file).unwrap();
+        // A probe that goes on to a second sequence header reopens its decoder, and complains.
+        write!(inputs, " -fpsprobesize 0 -threads 1 -i {}", path("in", index).display()).unwrap();
+        let tracks = format!("-map {index}:v? -map {index}:a? -c:a copy -threads 1");
+        let pictures = "-noautoscale -fps_mode passthrough -enc_time_base:v 1/1000";
+        write!(outputs, " {tracks} {pictures} -f framecrc {}", path("out", index).display())
+            .unwrap();
+        count += 1;
+    }
+
+    let arguments = inputs + &outputs;
+    let done = parts::run(&newest_ffmpeg(), &arguments.split(' ').collect::<Vec<_>>()).await;
+    if !done.status.success() || !done.stderr.is_empty() {
+        return Err(format!("FFmpeg says: {:.400}", String::from_utf8_lossy(&done.stderr)));
+    }
+    Ok((0..count).map(|index| read_listing(&path("out", index))).collect())
+}
+
+/// Older versions know neither HEVC nor Opus in FLV. `cargo xtask test` installs this one.
+fn newest_ffmpeg() -> String {
+    let in_home = |_| format!("{}/.cache", std::env::var("HOME").unwrap());
+    let cache = std::env::var("XDG_CACHE_HOME").unwrap_or_else(in_home);
+    format!("{cache}/stoa/conda/ffmpeg-9/bin/ffmpeg")
+}
+
+fn read_listing(path: &Path) -> Listing {
+    let mut ticks_per_second = Vec::new();
+    let mut listing = Vec::new();
+    for line in std::fs::read_to_string(path).unwrap().lines() {
+        if line.starts_with("#tb") {
+            ticks_per_second.push(line.rsplit('/').next().unwrap().parse::<i64>().unwrap());
+        } else if !line.starts_with('#') {
+            let fields: Vec<&str> = line.split(',').map(str::trim).collect();
+            let [track, _, pts, _, size, sum, ..] = fields[..] else { panic!("{line}") };
+            let hz = ticks_per_second[track.parse::<usize>().unwrap()];
+            let key = (size.parse().unwrap(), u32::from_str_radix(&sum[2..], 16).unwrap());
+            listing.push((key, pts.parse::<i64>().unwrap() * 1_000_000 / hz));
+        }
+    }
+    listing
+}

@@ -1,0 +1,199 @@
+//! The protocols by which a film reaches the node, over a path whose delay changes.
+
+use std::{ops::Range, sync::Arc};
+
+use bytes::{Bytes, BytesMut};
+use live_core::{
+    flv, h264,
+    media::{Demuxed, Frame, Time, Unit, VideoCodec, VideoConfig},
+    rtp::{Packetizer, Receiver, ReceiverEvent, SenderClocks, opus_config},
+    ts,
+    worker_protocol::{Packet, SenderClock},
+};
+use proto::{
+    id::TrackKey,
+    media::{MediaKind, Quality, RtpTime},
+    time::Instant,
+};
+
+use super::{
+    Dice,
+    film::{Film, Plan, Way},
+    transport_stream,
+};
+
+/// What the node's receivers make of a film, and when.
+pub(super) fn send(plan: &Plan, film: &Film, dice: &mut Dice) -> Vec<(Instant, Unit)> {
+    let path = Path::draw(dice);
+    match plan.way {
+        Way::Srt | Way::HlsPull => by_transport_stream(plan, film, path, dice),
+        Way::Rtmp => by_flv(&units(plan, film, false), path),
+        Way::RtmpWithHeaders => by_flv(&units(plan, film, true), path),
+        Way::Rtp => by_rtp(&units(plan, film, true), path, dice),
+    }
+}
+
+/// A queue that holds packets back for a while, and loses none.
+struct Path {
+    congested: Range<u64>,
+    delay_us: u64,
+    latest: Instant,
+}
+
+impl Path {
+    fn draw(dice: &mut Dice) -> Self {
+        let from = dice.pick(&[0, 1_000_000, 2_300_000]);
+        let congested = from..from + dice.us_below_ms(3_000);
+        Self { congested, delay_us: dice.us_below_ms(900), latest: Instant(0) }
+    }
+
+    fn arrival(&mut self, sent: Time) -> Instant {
+        let delay_us = if self.congested.contains(&sent.0) { self.delay_us } else { 0 };
+        self.latest = self.latest.max(Instant(1_000_000 + sent.0 + delay_us));
+        self.latest
+    }
+}
+
+fn by_transport_stream(
+    plan: &Plan,
+    film: &Film,
+    mut path: Path,
+    dice: &mut Dice,
+) -> Vec<(Instant, Unit)> {
+    let mut demuxer = ts::Demuxer::default();
+    let mut received = Vec::new();
+    let mut drain = |demuxer: &mut ts::Demuxer, now| {
+        let units = std::iter::from_fn(|| demuxer.poll()).filter_map(Demuxed::into_unit);
+        received.extend(units.map(|unit| (now, unit)));
+    };
+    for (sent, run) in transport_stream::mux(plan, film, dice) {
+        for packet in run.chunks(188) {
+            demuxer.handle_input(packet).unwrap();
+            if plan.way == Way::HlsPull && dice.one_in(40) {
+                demuxer.end_segment().unwrap();
+            }
+        }
+        drain(&mut demuxer, path.arrival(sent));
+    }
+    demuxer.finish().unwrap();
+    drain(&mut demuxer, path.latest);
+    received
+}
+
+/// The film in the order of its times. `has_headers`: parameter sets are sent as configurations.
+fn units(plan: &Plan, film: &Film, has_headers: bool) -> Vec<(Time, Unit)> {
+    let mut units = Vec::new();
+    for (index, it) in film.video.iter().enumerate() {
+        let (dts, pts, keyframe) = (it.picture.dts, it.picture.pts, it.picture.keyframe);
+        // A packetizer repeats a configuration only at key frames.
+        let is_header = has_headers && (keyframe || plan.way != Way::Rtp);
+        if index == 0 || (is_header && (!it.sent_sets.is_empty() || plan.way == Way::Rtp)) {
+            units.push((dts, Unit::Video(Arc::new(config(plan.coding.codec(), &it.sets)))));
+        }
+        let mut data = BytesMut::new();
+        let skipped = if is_header { it.sent_sets.len() } else { 0 };
+        it.nals().skip(skipped).for_each(|nal| h264::push(&mut data, nal));
+        let frame = Frame { kind: MediaKind::Video, dts, pts, keyframe, data: data.freeze() };
+        units.push((dts, Unit::Frame(frame)));
+    }
+    for (index, (config, frame)) in film.audio.iter().enumerate() {
+        if index == 0 {
+            units.insert(0, (Time(0), Unit::Audio(Arc::clone(config))));
+        } else if *config != film.audio[index - 1].0 {
+            units.push((frame.dts, Unit::Audio(Arc::clone(config))));
+        }
+        units.push((frame.dts, Unit::Frame(frame.clone())));
+    }
+    units.sort_by_key(|(at, _)| *at);
+    units
+}
+
+fn config(codec: VideoCodec, sets: &[Bytes]) -> VideoConfig {
+    if codec == VideoCodec::H264 {
+        return h264::video_config(&sets[0], &sets[1]).unwrap();
+    }
+    // Main profile with 8 bits, and three arrays of one set each.
+    let mut record =
+        b"\x01\x01\x60\0\0\0\x90\0\0\0\0\0\x1E\xF0\0\xFC\xFD\xF8\xF8\0\0\x0F\x03".to_vec();
+    for set in sets {
+        record.extend([0x80 | set[0] >> 1, 0, 1, 0, u8::try_from(set.len()).unwrap()]);
+        record.extend_from_slice(set);
+    }
+    VideoConfig { codec, record: record.into(), width: 0, height: 0 }
+}
+
+fn by_flv(units: &[(Time, Unit)], mut path: Path) -> Vec<(Instant, Unit)> {
+    let mut demuxer = flv::Demuxer::default();
+    demuxer.handle_input(&flv::header(true, true));
+    let mut context = flv::Context::default();
+    let mut received = Vec::new();
+    for (sent, unit) in units {
+        let mut tag = BytesMut::new();
+        context = context.after(unit);
+        flv::put_tag(&mut tag, unit, context);
+        demuxer.handle_input(&tag);
+
+        let now = path.arrival(*sent);
+        received.extend(std::iter::from_fn(|| demuxer.poll_unit().unwrap()).map(|it| (now, it)));
+    }
+    received
+}
+
+/// One track from its sender to the node.
+struct RtpTrack {
+    packetizer: Packetizer,
+    /// Its RTP time at the film's start.
+    first_time: u32,
+    receiver: Receiver,
+}
+
+fn by_rtp(units: &[(Time, Unit)], mut path: Path, dice: &mut Dice) -> Vec<(Instant, Unit)> {
+    let mut tracks = [MediaKind::Video, MediaKind::Audio].map(|kind| RtpTrack {
+        packetizer: Packetizer::new(kind),
+        first_time: dice.pick(&[0, 77_777_777, u32::MAX - 100_000]),
+        receiver: Receiver::new(),
+    });
+    let mut clocks = SenderClocks::new();
+    // The offer announces the audio.
+    let mut received = vec![(Instant(0), Unit::Audio(Arc::new(opus_config())))];
+    for (sent, unit) in units {
+        let now = path.arrival(*sent);
+        for (key, track) in (1..).zip(&mut tracks) {
+            let mut payloads = Vec::new();
+            track.packetizer.push(unit, &mut payloads);
+            for payload in payloads {
+                // The sender reports its clock once a second.
+                let reported = Time::from_ms(sent.as_ms() / 1_000 * 1_000);
+                let ticks = u32::try_from(reported.as_ticks(payload.codec.clock_hz())).unwrap();
+                let time = RtpTime(track.first_time.wrapping_add(ticks));
+                let packet = Packet {
+                    track: TrackKey(key),
+                    quality: Quality::Low,
+                    seq: payload.seq,
+                    time: RtpTime(track.first_time.wrapping_add(payload.time.0)),
+                    marker: payload.marker,
+                    codec: payload.codec,
+                    arrived_us: now.0,
+                    sender_clock: Some(SenderClock { wallclock_us: (1 << 50) + reported.0, time }),
+                    payload: Bytes::copy_from_slice(&payload.payload),
+                };
+                track.receiver.push(now, &mut clocks, &packet);
+            }
+            received.extend(track.poll(now).map(|unit| (now, unit)));
+        }
+    }
+    let end = Instant(path.latest.0 + 5_000_000);
+    received.extend(tracks.iter_mut().flat_map(|track| track.poll(end)).map(|unit| (end, unit)));
+    received
+}
+
+impl RtpTrack {
+    fn poll(&mut self, now: Instant) -> impl Iterator<Item = Unit> {
+        std::iter::from_fn(move || self.receiver.poll(now)).filter_map(|event| match event {
+            ReceiverEvent::Video { config } => Some(Unit::Video(config)),
+            ReceiverEvent::Audio { config } => Some(Unit::Audio(config)),
+            ReceiverEvent::Frame { frame, .. } => Some(Unit::Frame(frame)),
+            ReceiverEvent::Lost { .. } | ReceiverEvent::NeedKeyframe { .. } => None,
+        })
+    }
+}
