@@ -43,8 +43,11 @@ impl Cues {
         batch: &Batch,
         segments: &[Segment],
         script: Option<Script>,
+        vocabulary: &[String],
         glossary: &[GlossaryEntry],
     ) {
+        let terms = vocabulary.iter().chain(glossary.iter().map(|entry| &entry.term));
+        let terms: Vec<_> = terms.map(String::as_str).collect();
         let duration = batch.duration_ms();
         let mut characters_left = duration.div_ceil(1_000) as usize * CHARACTERS_PER_S_MAX;
         for Segment { time, text } in segments {
@@ -53,7 +56,7 @@ impl Cues {
             let text: String = words.join(" ").chars().take(characters_left).collect();
             characters_left -= text::length(&text);
             if !is_remark(&text) {
-                let text = script.map(|script| script.write(&text)).unwrap_or(text);
+                let text = script.map(|script| script.write(&text, &terms)).unwrap_or(text);
                 let text = glossary::corrected(glossary, &text);
                 let start = time.start.min(duration.saturating_sub(1));
                 self.spread(text.trim_end(), batch.in_film(&(start..time.end.max(start + 1))));
@@ -140,6 +143,7 @@ mod tests {
             &Batch(vec![0..5_000, 35_000..65_000]),
             &segments.iter().map(segment).collect::<Vec<_>>(),
             None,
+            &[],
             &[],
         );
         cues.0.into_iter().map(|cue| (cue.time.start, cue.time.end, cue.text)).collect()

@@ -1,10 +1,9 @@
 //! Writes down the pieces of a live stream.
 
-use std::{io, ops::Range, time::Duration};
+use std::{ops::Range, time::Duration};
 
 use media_model::{Fault, FaultKind, step::Transcribe};
 use media_sandbox::Workspace;
-use tokio::task::spawn_blocking;
 
 use crate::{
     audio,
@@ -16,7 +15,6 @@ use crate::{
     recognition::{Engine, Recognition},
     silence::Batch,
     text::{self, Cue},
-    voice::Voice,
 };
 
 /// The speech engine, ready for the pieces of one stream.
@@ -27,6 +25,7 @@ pub struct Listener<'a> {
     /// The language as it was given, which may name a script.
     given: Option<String>,
     translate: bool,
+    vocabulary: Vec<String>,
     prompt: String,
 }
 
@@ -56,6 +55,7 @@ impl<'a> Listener<'a> {
             language,
             given: asked.language.clone(),
             translate: asked.translate,
+            vocabulary: asked.vocabulary.clone(),
             prompt,
         })
     }
@@ -71,17 +71,15 @@ impl<'a> Listener<'a> {
         wav.extend_from_slice(&piece.samples);
 
         let batch = Batch(Vec::from([whole]));
-        let samples = piece.samples.clone();
-        let voice = spawn_blocking(move || Voice::of(&samples)).await.map_err(io::Error::from)?;
-        let is_clear_speech = voice.is_clear_in(&batch);
+        // A piece is too short to tell speech over music from music.
         let request =
-            Request { wav, language, translate, prompt, is_clear_speech, share: 0.0..1.0 };
+            Request { wav, language, translate, prompt, is_clear_speech: true, share: 0.0..1.0 };
         let heard = self.engine.transcribe(request).await?;
 
         let written = if translate { Some("en") } else { language.or(heard.language) };
         let tag = language::written_tag(written, self.given.as_deref());
         let mut cues = Cues::default();
-        cues.add(&batch, &heard.segments, Script::of(tag), &[]);
+        cues.add(&batch, &heard.segments, Script::of(tag), &self.vocabulary, &[]);
 
         let at = |ms: u32| piece.start + Duration::from_millis(ms.into());
         let phrase = |Cue { time, text }| Phrase {

@@ -16,6 +16,8 @@ use crate::{
 const SLIDE_MS: u32 = 1_000;
 /// With more unread lines than this for each that was read, those are only letters that look Latin.
 const UNREAD_PER_READ_MAX: usize = 2;
+/// Fewer unread lines may be patterns in a film without subtitles.
+const UNREAD_MIN: usize = 3;
 /// Scripts that a model may lack: the subtag, a letter that no text can do without, and the
 /// languages that usually have it. Vietnamese has more letters than other Latin alphabets.
 const SCRIPTS: [(&str, char, &str); 23] = [
@@ -65,7 +67,7 @@ pub(crate) async fn subtitles(
 
     let found = search(work, Purpose::ReadSubtitles, area, share).await?;
     let legibility = found.legibility();
-    if language.is_none() && legibility.unread > UNREAD_PER_READ_MAX * legibility.read {
+    if language.is_none() && is_unknown_script(legibility) {
         let advice = "name the language to get what can be read";
         let cause = format!("{}; {advice}", unread(legibility, "subtitles"));
         return Err(Fault::new(FaultKind::Unsupported, cause));
@@ -123,6 +125,10 @@ fn telling_letter(tag: &str) -> Option<char> {
         _ => languages.split(' ').any(|language| language == primary),
     };
     SCRIPTS.into_iter().find(is_meant).map(|(_, letter, _)| letter)
+}
+
+const fn is_unknown_script(Legibility { read, unread }: Legibility) -> bool {
+    unread >= UNREAD_MIN && unread > UNREAD_PER_READ_MAX * read
 }
 
 fn unread(Legibility { read, unread }: Legibility, of: &str) -> String {
@@ -206,7 +212,10 @@ mod tests {
     use media_model::json;
     use serde_json::json;
 
-    use super::{Area, Cue, Slide, by_script, pixels, slide_cue, telling_letter};
+    use super::{
+        Area, Cue, Legibility, Slide, by_script, is_unknown_script, pixels, slide_cue,
+        telling_letter,
+    };
 
     #[test]
     fn an_area_reaches_to_the_edges_and_must_touch_the_frame() {
@@ -231,6 +240,13 @@ mod tests {
         let needed = ["ko", "ru-RU", "uz-Cyrl", "vi-Latn"].map(telling_letter);
         assert_eq!(needed, ['다', 'и', 'и', 'ế'].map(Some));
         assert_eq!(["en", "sr-Latn", "zh-Hant"].map(telling_letter), [None; 3]);
+    }
+
+    #[test]
+    fn a_script_is_unknown_only_if_several_lines_and_most_are_unread() {
+        let of = |(read, unread)| is_unknown_script(Legibility { read, unread });
+
+        assert_eq!([(0, 1), (0, 2), (0, 3), (2, 4)].map(of), [false, false, true, false]);
     }
 
     #[test]

@@ -171,7 +171,7 @@ impl Listening<'_> {
 
             heard.segments.iter_mut().for_each(|segment| self.voice.tighten(&batch, segment));
             let script = Script::of(self.tag(heard.language));
-            cues.add(&batch, &heard.segments, script, self.hints.glossary);
+            cues.add(&batch, &heard.segments, script, self.hints.vocabulary, self.hints.glossary);
             if !cues.as_slice().is_empty() {
                 self.language = self.language.or(heard.language);
             }

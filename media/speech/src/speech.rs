@@ -13,7 +13,7 @@ use media_sandbox::{Sandbox, Workspace};
 use media_steps::{ExportNames, StepOutcome, StepWork};
 
 use crate::{
-    Config, LanguageConfig,
+    Config, LanguageConfig, chinese,
     engine::Whisper,
     files, language,
     language_engine::LanguageEngine,
@@ -30,6 +30,8 @@ use crate::{
 
 /// The progress after recognition, if the language engine has work too.
 const RECOGNISED: f64 = 0.7;
+/// So many seconds of music that were left out get a warning, and so do more than those of speech.
+const MUCH_MUSIC_S: f64 = 30.0;
 
 /// The engines of one node. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -155,11 +157,14 @@ impl Speech {
         if transcript.cues.is_empty() {
             outcome.warnings.push(format!("{}, so there are no cues", why_empty(outcome.found)));
         }
+        outcome.warnings.extend(music_warning(outcome.found));
 
         let asked = targets.len();
+        let is_new = matches!(work.words, Words::Spoken(_));
         targets.retain(|target| *target != transcript.language);
+        targets.retain(|target| !(is_new && chinese::is_repeated(&transcript.language, target)));
         let is_wanted = work.export.is_some() && targets.len() < asked;
-        if matches!(work.words, Words::Spoken(_)) || is_wanted {
+        if is_new || is_wanted {
             outcome.files.push(files::original(work, &transcript, *format).await?);
         }
 
@@ -326,6 +331,7 @@ impl Speech {
         let mut outcome = StepOutcome::default();
         let mut transcript = self.summarized_words(summarize, work, done, &mut outcome).await?;
         outcome.found.cues = Findings::count(transcript.cues.len());
+        outcome.warnings.extend(music_warning(outcome.found));
 
         let mut begun = work.progress_after(done);
         if let Some(film) = slides {
@@ -410,6 +416,14 @@ fn why_empty(found: Findings) -> &'static str {
     }
 }
 
+/// Speech can pass for music, so much of that is not left out silently.
+fn music_warning(found: Findings) -> Option<String> {
+    let music = found.music?.0;
+    let advice = "if there is speech in them, make subtitles with keepMusic";
+    (music >= MUCH_MUSIC_S || music > found.speech?.0)
+        .then(|| format!("{music:.0} s of the audio were left out as music; {advice}"))
+}
+
 fn wishes(reading: &Reading<'_>) -> Summarize {
     Summarize {
         instruction: reading.instruction.into(),
@@ -430,4 +444,21 @@ async fn unless_cancelled<T>(
     working: impl Future<Output = Result<T, Fault>>,
 ) -> Result<T, Fault> {
     workspace.cancel().run_until_cancelled(working).await.ok_or_else(Fault::cancelled)?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Findings, Seconds, music_warning};
+
+    #[test]
+    fn much_music_that_was_left_out_gets_a_warning() {
+        let warns = |(speech, music)| {
+            let (speech, music) = (Some(Seconds(speech)), Some(Seconds(music)));
+            let warning = music_warning(Findings { speech, music, ..Findings::default() });
+            warning.is_some_and(|warning| warning.contains("keepMusic"))
+        };
+
+        let found = [(600.0, 30.0), (5.0, 9.0), (60.0, 9.0), (0.0, 0.0)].map(warns);
+        assert_eq!(found, [true, true, false, false]);
+    }
 }

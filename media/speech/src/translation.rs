@@ -70,7 +70,9 @@ impl<M: LanguageModel> Translator<'_, M> {
             )));
         }
         if let Some(script) = Script::of(target) {
-            translated.iter_mut().for_each(|text| *text = script.write(text));
+            let given = self.glossary.iter().flat_map(|entry| entry.translations.values());
+            let terms: Vec<_> = given.chain(self.vocabulary).map(String::as_str).collect();
+            translated.iter_mut().for_each(|text| *text = script.write(text, &terms));
         }
 
         let cue = |((cue, source), target): ((&Cue, &String), String)| Cue {

@@ -40,6 +40,10 @@ const VOICE_MARGIN_FRAMES: usize = 20;
 /// Music sounds for so many frames, of which this share are held, in percent.
 const MUSIC_FRAMES_MIN: usize = 160;
 const MUSIC_HELD_PERCENT_MIN: usize = 25;
+/// A sound is judged in pieces of at most so many frames, lest music outweigh the speech beside it.
+const PIECE_FRAMES_MAX: usize = 250;
+/// Whisper hears so much at once.
+const WINDOW_MS: u32 = 30_000;
 /// The gliding frames in each second of what is speech beyond doubt. Music has up to three.
 const CLEAR_GLIDES_PER_S: usize = 4;
 /// The time of speech for each byte of its text: at its fastest, and when it is slow.
@@ -59,13 +63,6 @@ struct Pitch {
 pub(crate) struct Voice(Vec<Pitch>);
 
 impl Voice {
-    /// Of 16-bit little-endian samples.
-    pub(crate) fn of(samples: &[u8]) -> Self {
-        let mut meter = VoiceMeter::new();
-        samples.chunks_exact(2 * FRAME_SAMPLES).for_each(|frame| meter.push(frame));
-        meter.finish()
-    }
-
     /// Whether there is a voice anywhere.
     pub(crate) fn is_heard(&self) -> bool {
         !self.utterances().is_empty()
@@ -77,15 +74,34 @@ impl Voice {
         let starts = [0].into_iter().chain(utterances.iter().map(|frames| frames.end));
         let ends = utterances.iter().map(|frames| frames.start).chain([self.0.len()]);
 
-        let is_music = |frames: &Range<usize>| {
-            let sounding = || frames.clone().filter(|at| is_sound(*at));
-            let held = sounding().filter(|at| self.0.get(*at).is_some_and(|it| it.is_held)).count();
-            let all = sounding().count();
-            all >= MUSIC_FRAMES_MIN && held * 100 >= all * MUSIC_HELD_PERCENT_MIN
-        };
+        let mut music = Vec::new();
+        for (start, end) in starts.zip(ends) {
+            let sounding: Vec<_> = (start..end).filter(|at| is_sound(*at)).collect();
+            let sounds = sounding.chunk_by(|one, next| next - one <= SECOND_FRAMES);
+            music.extend(sounds.flat_map(|sound| self.music_in(sound)));
+        }
+
         let ms = |frame: usize| u32::try_from(frame).unwrap_or(u32::MAX).saturating_mul(FRAME_MS);
-        let between = starts.zip(ends).map(|(start, end)| start..end);
-        between.filter(is_music).map(|frames| ms(frames.start)..ms(frames.end)).collect()
+        music.into_iter().map(|frames| ms(frames.start)..ms(frames.end)).collect()
+    }
+
+    /// The music among the frames of a sound that has no pause and no glides.
+    fn music_in(&self, sound: &[usize]) -> Vec<Range<usize>> {
+        let is_held = |at: &&usize| self.0.get(**at).is_some_and(|pitch| pitch.is_held);
+        let is_music = |piece: &[usize]| {
+            piece.iter().filter(is_held).count() * 100 >= piece.len() * MUSIC_HELD_PERCENT_MIN
+        };
+        // The pieces at the ends may be partly speech.
+        let around_notes = |frames: Vec<usize>| {
+            let start = frames.iter().find(is_held)?.saturating_sub(VOICE_MARGIN_FRAMES);
+            let end = frames.iter().rfind(is_held)? + VOICE_MARGIN_FRAMES;
+            Some(start.max(*frames.first()?)..end.min(frames.last()? + 1))
+        };
+
+        let piece_frames = sound.len().div_ceil(sound.len().div_ceil(PIECE_FRAMES_MAX));
+        let pieces: Vec<_> = sound.chunks(piece_frames).collect();
+        let runs = pieces.split(|piece| !is_music(piece)).map(<[_]>::concat);
+        runs.filter(|frames| frames.len() >= MUSIC_FRAMES_MIN).filter_map(around_notes).collect()
     }
 
     /// The gliding frames of a batch: the more, the more of it is speech.
@@ -95,9 +111,11 @@ impl Voice {
         spans.flatten().filter(|pitch| pitch.glides).count()
     }
 
-    /// Whether a batch is speech beyond doubt.
+    /// Whether some part of a batch is speech beyond doubt.
     pub(crate) fn is_clear_in(&self, batch: &Batch) -> bool {
-        self.glides(batch) * 1_000 >= CLEAR_GLIDES_PER_S * batch.duration_ms() as usize
+        batch.windows(WINDOW_MS).any(|window| {
+            self.glides(&window) * 1_000 >= CLEAR_GLIDES_PER_S * window.duration_ms() as usize
+        })
     }
 
     /// Moves a segment of a batch that is too long for its words to where the voice is. Whisper
@@ -254,7 +272,7 @@ fn mean(values: &[f32]) -> f32 {
 mod tests {
     use std::f64::consts::TAU;
 
-    use super::{Batch, Segment, Voice};
+    use super::{Batch, FRAME_SAMPLES, Pitch, Segment, Voice, VoiceMeter};
 
     /// So many seconds of ten harmonics, whose pitch in Hz is a function of time.
     fn sound(seconds: u32, pitch: impl Fn(f64) -> f64) -> Vec<f64> {
@@ -277,7 +295,10 @@ mod tests {
     #[expect(clippy::cast_possible_truncation, reason = "the sounds are quiet enough")]
     fn voice(parts: &[Vec<f64>]) -> Voice {
         let bytes = parts.iter().flatten().flat_map(|sample| (*sample as i16).to_le_bytes());
-        Voice::of(&bytes.collect::<Vec<_>>())
+        let bytes: Vec<_> = bytes.collect();
+        let mut meter = VoiceMeter::new();
+        bytes.chunks(2 * FRAME_SAMPLES).for_each(|frame| meter.push(frame));
+        meter.finish()
     }
 
     fn music_s(voice: &Voice) -> Vec<(u32, u32)> {
@@ -293,6 +314,26 @@ mod tests {
         let is_clear = |time| show.is_clear_in(&Batch(Vec::from([time])));
         assert_eq!([0..5_000, 5_000..7_000].map(is_clear), [false, true]);
         assert!(show.is_heard() && !voice(&[tune(2)]).is_heard());
+    }
+
+    #[test]
+    fn a_whisper_after_long_music_is_kept_and_so_is_a_level_word_after_a_pause() {
+        let frames =
+            |held: usize| (0..4_500).map(move |at| Pitch { glides: false, is_held: at < held });
+        assert_eq!(music_s(&Voice(frames(3_100).collect())), [(0, 62)]);
+
+        let music = Voice(frames(4_500).collect()).music(|at| !(4_300..4_400).contains(&at));
+        assert_eq!((music.len(), music[0].end), (1, 86_000));
+    }
+
+    #[test]
+    fn half_a_minute_of_speech_makes_a_long_batch_clear() {
+        let pitch =
+            |at: usize| Pitch { glides: at < 1_500 && at.is_multiple_of(10), is_held: false };
+        let show = Voice((0..15_000).map(pitch).collect());
+
+        let is_clear = |time| show.is_clear_in(&Batch(Vec::from([time])));
+        assert_eq!([0..300_000, 30_000..300_000].map(is_clear), [true, false]);
     }
 
     #[test]

@@ -91,7 +91,8 @@ scenario("a source with other files than the makers' leaves no model, and the fa
   later({ close: () => node.stop() });
   // A tone is music without a voice, for which no model is needed.
   const { found, warnings } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"))).steps[0];
-  assert.deepEqual([found.speech, found.cues, Math.round(found.music / 10), warnings], [0, 0, 1, ["the audio has music and no voice, so there are no cues"]]);
+  assert.deepEqual([found.speech, found.cues, Math.round(found.music / 10), warnings[0]], [0, 0, 1, "the audio has music and no voice, so there are no cues"]);
+  assert.match(warnings[1], /left out as music.*keepMusic/);
 
   const { fault } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"), { parameters: { keepMusic: true } })).steps[0];
   assert.equal(fault.kind, "NotInstalled");

@@ -20,7 +20,7 @@ pub(crate) struct Request<'a> {
     /// Whether the text is to be English, whatever is spoken.
     pub(crate) translate: bool,
     pub(crate) prompt: &'a str,
-    /// Whether it is speech beyond doubt, and not perhaps music.
+    /// Whether it counts as speech, so that the engine may not write it off as music.
     pub(crate) is_clear_speech: bool,
     /// The part of the step's progress that it covers.
     pub(crate) share: Range<f64>,

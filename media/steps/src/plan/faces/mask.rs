@@ -1,7 +1,7 @@
 //! What is erased to hide faces: a coarse black and white video, with a frame for each sample.
 //!
 //! It errs towards hiding: a single sighting counts, and a face stays hidden while the detector
-//! loses it. But nothing is carried into another scene, and what would hide much of the frame needs
+//! loses it. But little is carried into another scene, and what would hide much of the frame needs
 //! more evidence.
 
 use std::{io, ops::Range};
@@ -27,15 +27,21 @@ use crate::{
 const CELLS: u32 = 160;
 /// How long a face is hidden before it is first seen and after it is last, in seconds.
 const HOLD_S: f64 = 0.5;
+/// How much of that reaches beyond a cut, which may be a change of light.
+const HOLD_BEYOND_CUT_S: f64 = 0.2;
+/// Cuts that are no further apart are the beginning and the end of a flash, in seconds.
+const FLASH_S_MAX: f64 = 0.5;
 /// A track counts if its score reaches this once, and then so do its doubtful sightings.
 const SCORE_MIN: f64 = 3.0;
 /// Hands and lights pass for large faces for a moment. So a track with a side above this share of
-/// the frame's shorter one must reach that score so many times, or the clear score once.
+/// the frame's shorter one must reach that score so many times, or the clear score once, or have
+/// so many sightings in all.
 const LARGE_SIDE: f64 = 0.25;
 const LARGE_SIGHTINGS_MIN: usize = 3;
 const CLEAR_SCORE: f64 = 6.0;
-/// A flash looks like a cut. So a face goes on across one if it moves by no more than so many of
-/// its sides, and so many more in each second.
+const LARGE_TRACK_MIN: usize = 5;
+/// A change of light looks like a cut. So a face goes on across one if it moves by no more than so
+/// many of its sides, and so many more in each second.
 const ACROSS_CUT: f64 = 0.5;
 const ACROSS_CUT_PER_S: f64 = 1.0;
 /// From the middle of a face to the left, top, right and bottom of what is hidden, in its sides.
@@ -49,6 +55,26 @@ pub(super) struct Cover {
     pub(super) samples: Range<usize>,
     /// Left, top, right and bottom, in pixels.
     pub(super) area: [f64; 4],
+}
+
+/// The cuts that are no flashes, in order.
+struct Scenes(Vec<f64>);
+
+impl Scenes {
+    fn of(seen: &Sightings) -> Self {
+        let bursts = seen.cuts.chunk_by(|one, next| next - one <= FLASH_S_MAX);
+        Self(bursts.filter(|burst| burst.len() == 1).flatten().copied().collect())
+    }
+
+    /// The scene that has this time.
+    fn at(&self, seconds: f64) -> Range<f64> {
+        let (before, after) = self.0.split_at(self.0.partition_point(|cut| *cut <= seconds));
+        before.last().copied().unwrap_or(0.0)..after.first().copied().unwrap_or(f64::INFINITY)
+    }
+
+    fn are_in_one(&self, seen: &Sightings, from: usize, to: usize) -> bool {
+        seen.seconds_of(to) < self.at(seen.seconds_of(from)).end
+    }
 }
 
 /// The file of a mask, and how the frames are changed where it is white.
@@ -160,35 +186,52 @@ pub(crate) fn tracks(seen: &Sightings, erased: &ErasedBox) -> Vec<Track> {
     let samples: Vec<_> = seen.samples.iter().map(inside).collect();
     let linked = track::link(&samples, seen.samples_in(UNSEEN_S_MAX));
 
+    let scenes = Scenes::of(seen);
+    let faces = linked.iter().filter(|track| is_face(track, seen.frame));
     let in_scenes =
-        linked.iter().flat_map(|track| track.chunk_by(|one, next| goes_on(seen, one, next)));
-    in_scenes.filter(|track| is_face(track, seen.frame)).map(<[_]>::to_vec).collect()
+        faces.flat_map(|track| track.chunk_by(|one, next| goes_on(seen, &scenes, one, next)));
+    in_scenes.map(<[_]>::to_vec).collect()
 }
 
 /// Whether two sightings that follow each other in a track are of one face.
-fn goes_on(seen: &Sightings, (from, one): &(usize, Face), (to, next): &(usize, Face)) -> bool {
+fn goes_on(
+    seen: &Sightings,
+    scenes: &Scenes,
+    (from, one): &(usize, Face),
+    (to, next): &(usize, Face),
+) -> bool {
     let [x, y] = one.middle;
     let [next_x, next_y] = next.middle;
     let reach = ACROSS_CUT_PER_S.mul_add(seen.seconds_of(to - from), ACROSS_CUT) * one.side;
-    seen.seconds_of(*to) < seen.scene_of(*from).end || (x - next_x).hypot(y - next_y) <= reach
+    scenes.are_in_one(seen, *from, *to) || (x - next_x).hypot(y - next_y) <= reach
 }
 
 fn is_face(track: &[(usize, Face)], frame: Size) -> bool {
-    let large_side = LARGE_SIDE * f64::from(frame.0.min(frame.1));
     let mut likely = track.iter().map(|(_, face)| face).filter(|face| face.score >= SCORE_MIN);
+    let is_long = track.len() >= LARGE_TRACK_MIN;
     likely.clone().count() >= LARGE_SIGHTINGS_MIN
-        || likely.any(|face| face.side <= large_side || face.score >= CLEAR_SCORE)
+        || likely.any(|face| is_long || !is_large(face, frame) || face.score >= CLEAR_SCORE)
+}
+
+fn is_large(face: &Face, frame: Size) -> bool {
+    face.side > LARGE_SIDE * f64::from(frame.0.min(frame.1))
 }
 
 /// In the order of their beginnings.
 pub(super) fn covers(seen: &Sightings, tracks: &[Track]) -> Vec<Cover> {
     let hold = seen.samples_in(HOLD_S);
+    let scenes = Scenes::of(seen);
     let mut covers = Vec::new();
     for track in tracks {
         for (one, next) in track.iter().zip(track.iter().skip(1)) {
-            covers.extend(on_the_way(one, next, hold));
+            // A lost face need not move evenly, but all the way of a large one is most of a frame.
+            if scenes.are_in_one(seen, one.0, next.0) && !is_large(&one.1, seen.frame) {
+                covers.push(Cover { samples: one.0..next.0, area: around(&one.1, &next.1) });
+            } else {
+                covers.extend(on_the_way(one, next, hold));
+            }
         }
-        covers.extend(beyond_ends(seen, track, hold));
+        covers.extend(beyond_ends(seen, &scenes, track, hold));
     }
     covers.sort_by_key(|cover| cover.samples.start);
     covers
@@ -210,9 +253,9 @@ fn on_the_way(
     })
 }
 
-/// Before and after a track, within its scenes: the face's place, and the way that it has gone if
-/// it keeps its speed.
-fn beyond_ends(seen: &Sightings, track: &Track, hold: usize) -> Vec<Cover> {
+/// Before and after a track, hardly beyond its scenes: the face's place, and the way that it has
+/// gone if it keeps its speed.
+fn beyond_ends(seen: &Sightings, scenes: &Scenes, track: &Track, hold: usize) -> Vec<Cover> {
     let (Some(first), Some(last)) = (track.first(), track.last()) else { return Vec::new() };
     let cover = |(at, face): &(usize, Face), inner: Option<&(usize, Face)>, sample: usize| {
         // A frame of the mask lasts until the next sample.
@@ -227,11 +270,11 @@ fn beyond_ends(seen: &Sightings, track: &Track, hold: usize) -> Vec<Cover> {
     let after_first = track.iter().find(|(at, _)| *at >= first.0 + hold).or(Some(last));
     let before_last = track.iter().rfind(|(at, _)| at + hold <= last.0).or(Some(first));
 
-    let scene_start = seen.scene_of(first.0).start;
-    let scene_end = seen.scene_of(last.0).end;
+    let earliest = scenes.at(seen.seconds_of(first.0)).start - HOLD_BEYOND_CUT_S;
+    let latest = scenes.at(seen.seconds_of(last.0)).end + HOLD_BEYOND_CUT_S;
     let before = first.0.saturating_sub(hold)..first.0;
-    let before = before.filter(|sample| seen.seconds_of(sample + 1) > scene_start);
-    let after = (last.0..=last.0 + hold).filter(|sample| seen.seconds_of(*sample) < scene_end);
+    let before = before.filter(|sample| seen.seconds_of(sample + 1) > earliest);
+    let after = (last.0..=last.0 + hold).filter(|sample| seen.seconds_of(*sample) < latest);
 
     let before = before.map(|sample| cover(first, after_first, sample));
     before.chain(after.map(|sample| cover(last, before_last, sample))).collect()

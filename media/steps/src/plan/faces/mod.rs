@@ -10,8 +10,6 @@ pub(crate) mod scan;
 mod tests;
 mod track;
 
-use std::ops::Range;
-
 use media_sandbox::faces::Face;
 
 use super::frame::Size;
@@ -34,13 +32,6 @@ impl Sightings {
     /// The samples in so many seconds.
     fn samples_in(&self, seconds: f64) -> usize {
         crate::number::whole(seconds * f64::from(self.rate)) as usize
-    }
-
-    /// The seconds from `start` at which the scene of a sample begins and ends.
-    fn scene_of(&self, sample: usize) -> Range<f64> {
-        let (before, after) =
-            self.cuts.split_at(self.cuts.partition_point(|cut| *cut <= self.seconds_of(sample)));
-        before.last().copied().unwrap_or(0.0)..after.first().copied().unwrap_or(f64::INFINITY)
     }
 
     /// The seconds from `start` of a sample.

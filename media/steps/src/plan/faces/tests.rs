@@ -159,13 +159,49 @@ fn mask_of(seen: &Sightings, erased: &Value) -> Mask {
 }
 
 #[test]
-fn a_face_is_not_hidden_in_the_scenes_beside_its_own() {
+fn a_face_is_hidden_only_for_a_moment_in_the_scenes_beside_its_own() {
     let at = |time: f64| vec![face(if time < 4.95 { 400.0 } else { 690.0 }, 200.0)];
     let scenes = seen(&[4.95], at);
     let hidden = |time| [350.0, 750.0].map(|x| is_hidden(&scenes, &json!({}), time, x));
 
-    assert_eq!([hidden(4.8), hidden(4.9), hidden(5.0)], [[true, false], [true; 2], [false, true]]);
+    let expected = [[true, false], [true; 2], [true; 2], [false, true]];
+    assert_eq!([4.6, 4.7, 5.1, 5.2].map(hidden), expected);
     assert_eq!(mask_of(&scenes, &json!({})).face_count, 2);
+}
+
+#[test]
+fn neither_a_flash_nor_doubt_after_a_cut_uncovers_a_face() {
+    let dazzled =
+        seen(&[4.95, 5.05], |time| Vec::from_iter((time < 4.95).then(|| face(400.0, 99.0))));
+    assert!(is_hidden(&dazzled, &json!({}), 5.4, 400.0));
+
+    let doubtful = seen(&[4.95], |time| match time {
+        ..4.95 => vec![face(400.0, 100.0)],
+        _ => vec![Face { score: 2.0, ..face(520.0, 100.0) }],
+    });
+    assert!(is_hidden(&doubtful, &json!({}), 8.0, 520.0));
+}
+
+#[test]
+fn a_large_face_that_stays_need_be_likely_only_once() {
+    let count = |best: f64| {
+        let score = |time: f64| if time < 0.05 { best } else { 2.0 };
+        let seen = seen(&[], |time| vec![Face { score: score(time), ..face(600.0, 400.0) }]);
+        mask_of(&seen, &json!({})).face_count
+    };
+
+    assert_eq!([count(4.0), count(2.0)], [1, 0]);
+}
+
+#[test]
+fn all_the_way_of_a_small_face_is_hidden_while_it_is_lost() {
+    let lost = seen(&[], |time| match time {
+        ..3.05 => vec![face(300.0, 100.0)],
+        4.95.. => vec![face(600.0, 100.0)],
+        _ => Vec::new(),
+    });
+
+    assert!(is_hidden(&lost, &json!({}), 3.1, 650.0) && is_hidden(&lost, &json!({}), 4.8, 250.0));
 }
 
 #[test]
