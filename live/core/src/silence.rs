@@ -7,6 +7,7 @@ use proto::media::MediaKind;
 
 use crate::{
     aac::{self, AudioSpecificConfig},
+    dropped::{DropCause, Dropped},
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
 };
 
@@ -35,6 +36,7 @@ pub struct SilenceFiller {
     audio_until: Option<Time>,
     /// Where the added silence ends.
     filled_until: Time,
+    dropped: Dropped,
 }
 
 impl SilenceFiller {
@@ -55,6 +57,7 @@ impl SilenceFiller {
                 Unit::Frame(frame) if frame.kind == MediaKind::Audio => {
                     self.heard_at = Some(self.video_at.max(frame.dts));
                     if frame.dts < self.filled_until {
+                        self.dropped.add(1, DropCause::Late);
                         continue;
                     }
                     let rate_hz = self.config.as_ref().map_or(1, |config| config.rate_hz);
@@ -65,6 +68,11 @@ impl SilenceFiller {
             }
             out.push(unit.clone());
         }
+    }
+
+    /// The stream's own audio that came after silence had taken its place, since the last call.
+    pub fn take_dropped(&mut self) -> Dropped {
+        std::mem::take(&mut self.dropped)
     }
 
     fn on_video(&mut self, at: Time, out: &mut Vec<Unit>) {
@@ -113,17 +121,18 @@ mod tests {
         Bytes, Frame, MediaKind, SILENT_MONO, SILENT_STEREO, SilenceFiller, Time, Unit, aac,
     };
     use crate::{
+        dropped::{DropCause, Dropped},
         media::{AudioConfig, VideoCodec, VideoConfig},
         rtp::opus_config,
     };
 
     /// Ten seconds of video, with audio of 32 ms a frame while `is_heard`, which comes `late_ms`
-    /// behind it. Returns the configurations and the audio frames that go out.
+    /// behind it. Returns the configurations and the audio frames that go out, and what does not.
     fn push(
         audio: Option<AudioConfig>,
         late_ms: u64,
         is_heard: fn(u64) -> bool,
-    ) -> (Vec<AudioConfig>, Vec<Frame>) {
+    ) -> (Vec<AudioConfig>, Vec<Frame>, Dropped) {
         let frame = |kind, ms| {
             let dts = Time::from_ms(ms);
             Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data: "own".into() })
@@ -152,7 +161,7 @@ mod tests {
                 _ => {}
             }
         }
-        (configs, frames)
+        (configs, frames, filler.take_dropped())
     }
 
     fn is_gapless(frames: &[Frame], rate_hz: u32) -> bool {
@@ -161,7 +170,7 @@ mod tests {
 
     #[test]
     fn video_without_audio_gets_silence_from_its_first_frame_on() {
-        let (configs, frames) = push(None, 0, |_| false);
+        let (configs, frames, _) = push(None, 0, |_| false);
         assert_eq!(configs, [aac::config(48_000, 2).unwrap()]);
         assert_eq!(frames.len(), 468);
         assert!(is_gapless(&frames, 48_000) && frames.iter().all(|it| it.data == SILENT_STEREO));
@@ -170,7 +179,7 @@ mod tests {
     #[test]
     fn a_long_pause_is_filled_in_the_format_of_the_audio() {
         let mono = aac::config(32_000, 1);
-        let (configs, frames) = push(mono, 0, |ms| !(2_000..7_000).contains(&ms));
+        let (configs, frames, _) = push(mono, 0, |ms| !(2_000..7_000).contains(&ms));
         assert_eq!((configs.len(), frames.len()), (1, 313));
         assert!(is_gapless(&frames, 32_000));
         let is_silent = |number: usize| frames[number].data == SILENT_MONO;
@@ -178,11 +187,18 @@ mod tests {
     }
 
     #[test]
+    fn audio_whose_place_silence_has_taken_is_counted_as_dropped() {
+        let (_, frames, dropped) = push(aac::config(32_000, 2), 4_000, |_| true);
+        assert!(is_gapless(&frames, 32_000));
+        assert_eq!(dropped, Dropped { frames: 125, cause: Some(DropCause::Late) });
+    }
+
+    #[test]
     fn audio_that_is_only_late_or_has_no_known_silence_is_left_alone() {
-        let (_, late) = push(aac::config(32_000, 2), 2_560, |_| true);
+        let (_, late, _) = push(aac::config(32_000, 2), 2_560, |_| true);
         assert!(is_gapless(&late, 32_000) && late.iter().all(|frame| frame.data == "own"));
 
-        let (_, paused) = push(Some(opus_config()), 0, |ms| ms < 320);
+        let (_, paused, _) = push(Some(opus_config()), 0, |ms| ms < 320);
         assert_eq!(paused.len(), 10);
     }
 }

@@ -1,6 +1,7 @@
 //! How a decoded frame is meant to be seen: its shape and its colours. The scaler heeds neither.
 
 use ffmpeg_next::{
+    codec,
     color::{Primaries, Range, Space, TransferCharacteristic},
     frame::Video as RawFrame,
     util::format::Pixel,
@@ -20,6 +21,14 @@ pub(crate) fn display_size(frame: &RawFrame) -> (u32, u32) {
     let aspect =
         PixelAspect::new(ratio.numerator().unsigned_abs(), ratio.denominator().unsigned_abs());
     (aspect.display_width(frame.width()).max(2), frame.height())
+}
+
+/// Corrects a frame that comes from a decoder. VP8 always has a limited range, but FFmpeg takes its
+/// flag for clamping as a full one.
+pub(crate) fn correct_range(frame: &mut RawFrame, codec: codec::Id) {
+    if codec == codec::Id::VP8 {
+        frame.set_color_range(Range::MPEG);
+    }
 }
 
 /// What the values of YUV stand for.
@@ -46,9 +55,7 @@ impl Colours {
         let is_rgb = frame.color_space() == Space::RGB;
         let is_limited = is_rgb
             || matches!(frame.format(), Pixel::YUVJ420P | Pixel::YUVJ422P | Pixel::YUVJ444P)
-            || frame.color_range() != Range::JPEG
-            // VP8 always has this matrix, and FFmpeg takes its flag for clamping as a full range.
-            || frame.color_space() == Space::BT470BG;
+            || frame.color_range() != Range::JPEG;
         Self {
             matrix: if is_rgb { Space::SMPTE170M } else { frame.color_space() },
             range: if is_limited { Range::MPEG } else { Range::JPEG },
@@ -117,7 +124,18 @@ fn rounded(value: i32) -> u8 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Colours, Pixel, Range, RawFrame, Space};
+    use super::{Colours, Pixel, Range, RawFrame, Space, codec, correct_range};
+
+    #[test]
+    fn a_full_range_is_believed_of_every_codec_but_vp8() {
+        for (id, range) in [(codec::Id::VP8, Range::MPEG), (codec::Id::VP9, Range::JPEG)] {
+            let mut frame = RawFrame::new(Pixel::YUV420P, 6, 4);
+            frame.set_color_space(Space::BT470BG);
+            frame.set_color_range(Range::JPEG);
+            correct_range(&mut frame, id);
+            assert_eq!(Colours::after_scaling(&frame).range, range);
+        }
+    }
 
     #[test]
     fn red_stays_red_whatever_its_matrix_and_range() {

@@ -10,6 +10,8 @@ use live_core::{
     mix::{FrameView, Plane, Sample},
 };
 
+use crate::appearance::correct_range;
+
 /// Largest side of a frame that is looked at.
 const SIDE_MAX: u32 = 8_192;
 /// Most lost audio packets that are concealed; after 60 ms silence is better than a guess.
@@ -95,6 +97,7 @@ impl VideoDecoder {
                 return Err(Error::InvalidData);
             }
             if sides.contains(&self.next.width()) && sides.contains(&self.next.height()) {
+                correct_range(&mut self.next, self.decoder.id());
                 std::mem::swap(into, &mut self.next);
                 came = true;
             }

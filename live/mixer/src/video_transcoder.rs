@@ -25,7 +25,7 @@ use live_core::{
 use proto::{egress::VideoSpec, media::MediaKind, unit::Bitrate};
 
 use crate::{
-    appearance::{Colours, display_size},
+    appearance::{Colours, correct_range, display_size},
     encode::{self, Job, VideoEncoder},
     pipe::NodeSender,
 };
@@ -217,6 +217,7 @@ impl Source {
         show: &mut impl FnMut(&RawFrame, Time) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         while self.decoder.receive_frame(&mut self.decoded).is_ok() {
+            correct_range(&mut self.decoded, self.decoder.id());
             let at = self.decoded.timestamp().and_then(|at| u64::try_from(at).ok());
             if let Some(at) = at {
                 show(&self.decoded, Time(at))?;

@@ -22,7 +22,7 @@ use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::unix::pipe,
     process::{ChildStdin, Command},
-    time::sleep,
+    time::{Instant, sleep, timeout_at},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -40,7 +40,11 @@ const FAILED_FOR: Duration = Duration::from_secs(30);
 /// The source's frame rate is taken from so many intervals, or from the units that may wait for it.
 const RATE_INTERVALS: usize = 8;
 const AHEAD_MAX: usize = 1_024;
+/// All renditions wait for the frame rate, but no longer than this.
+const RATE_WAIT_MAX: Duration = Duration::from_secs(1);
 const FPS_USUAL: u64 = 30;
+/// H.265 gives each frame its share of the bit rate, and a still screen may begin to move.
+const FPS_MIN: u64 = 24;
 const FPS_MAX: u64 = 120;
 
 enum Making {
@@ -191,19 +195,25 @@ impl Source {
             Unit::Frame(frame) if frame.kind == MediaKind::Video => Some(frame.dts),
             _ => None,
         };
+        let deadline = Instant::now() + RATE_WAIT_MAX;
         while self.ahead.iter().filter_map(video_time).count() <= RATE_INTERVALS
             && self.ahead.len() < AHEAD_MAX
-            && let Some(chunk) = self.viewer.next().await
+            && let Ok(Some(chunk)) = timeout_at(deadline, self.viewer.next()).await
         {
             self.ahead.extend(chunk.units().iter().cloned());
         }
 
         let times: Vec<Time> = self.ahead.iter().filter_map(video_time).collect();
-        let [first, .., last] = times.as_slice() else { return FPS_USUAL };
-        let span_us = last.since(*first);
-        let fps = ((times.len() as u64 - 1) * 1_000_000 + span_us / 2).checked_div(span_us);
-        fps.map_or(FPS_USUAL, |fps| fps.clamp(1, FPS_MAX))
+        stated_fps(&times)
     }
+}
+
+/// The frame rate that an encoder is told of video whose first frames have these times.
+fn stated_fps(times: &[Time]) -> u64 {
+    let [first, .., last] = times else { return FPS_USUAL };
+    let span_us = last.since(*first);
+    let fps = ((times.len() as u64 - 1) * 1_000_000 + span_us / 2).checked_div(span_us);
+    fps.map_or(FPS_USUAL, |fps| fps.clamp(FPS_MIN, FPS_MAX))
 }
 
 /// Writes the source's video from a key frame on, until it ends or needs another decoder.
@@ -275,4 +285,16 @@ async fn read_output(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Time, stated_fps};
+
+    #[test]
+    fn a_slow_beginning_is_not_taken_for_the_frame_rate() {
+        let fps = |every_ms: u64| stated_fps(&[0, every_ms, 2 * every_ms].map(Time::from_ms));
+        assert_eq!([1_000, 40, 20, 1, 0].map(fps), [24, 25, 50, 120, 30]);
+        assert_eq!(stated_fps(&[Time::from_ms(7)]), 30);
+    }
 }

@@ -277,7 +277,7 @@ impl PushTask {
                 }
                 () = self.stop.cancelled() => Some(Done::Stopped),
             };
-            drops.add([viewer.take_dropped()]);
+            drops.add([viewer.take_dropped(), silence.take_dropped()]);
             if done.is_some() {
                 client.finish();
             }

@@ -211,19 +211,24 @@ mod tests {
         route.on_config(Arc::new(config), &mut Vec::new());
 
         let mut sent = Vec::new();
-        for number in 0..7 {
+        for number in 0..400 {
             let pts = Time::from_ms(number * 40);
             let data = Bytes::from_static(&[9]);
-            let keyframe = number % 5 == 0;
+            let keyframe = matches!(number, 0 | 5);
             let mut out = Vec::new();
             route.on_frame(
                 Frame { kind: MediaKind::Video, dts: pts, pts, keyframe, data },
                 &mut out,
             );
             route.supervise(true);
+            // It is refused again every two seconds, also when the GOP has outgrown the backlog.
+            if number % 50 == 49 {
+                route.start();
+            }
             sent.extend((!out.is_empty()).then_some(number));
         }
-        assert_eq!((sent, route.fault()), (vec![5, 6], Some(TranscoderFault::NoProgram)));
+        assert_eq!(sent, (5..400).collect::<Vec<u64>>());
+        assert_eq!(route.fault(), Some(TranscoderFault::NoProgram));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use crate::worker_protocol::{Packet, SenderClock};
 /// that are shown in another order.
 const BACK_MAX: i64 = 500_000;
 
-/// So it has if a packet is this much quicker than any before it, or if its track comes out of a
+/// So it has if a packet is this much quicker than any before it, or if audio comes out of a
 /// pause this far behind the others.
 const LEAP_MIN: i64 = 3_000_000;
 
@@ -162,7 +162,8 @@ impl Timestamper {
     }
 
     /// Whether RTP time does not go on from the frame `before`. No delay of the path looks like
-    /// that: it makes no packet quicker, and holds up all tracks.
+    /// that: it makes no packet quicker, and holds up audio no longer than video. Video alone may
+    /// wait for any time, in the pacer of its sender.
     fn has_restarted(
         &self,
         timeline: &SharedTimeline,
@@ -174,7 +175,7 @@ impl Timestamper {
         let behind = timeline.latest.map_or(0, |it| it.timestamp - (frame.media + self.offset));
         before.media - frame.media > BACK_MAX
             || self.transit_min - transit > LEAP_MIN
-            || (has_stood && behind > LEAP_MIN)
+            || (self.kind == MediaKind::Audio && has_stood && behind > LEAP_MIN)
     }
 
     /// Reads the packet's report if it is new.

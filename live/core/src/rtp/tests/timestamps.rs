@@ -106,10 +106,11 @@ fn congested(captured: u64, delay: u64) -> u64 {
 
 #[test]
 fn no_delay_of_the_path_moves_a_timestamp() {
-    let paths: [fn(usize, u64) -> u64; 5] = [
+    let paths: [fn(usize, u64) -> u64; 6] = [
         |_, captured| congested(captured, 800 * MS),
         |_, captured| congested(captured, 4 * SECOND),
         |track, captured| congested(captured, if track == VIDEO { 2 * SECOND } else { 0 }),
+        |track, captured| congested(captured, if track == VIDEO { 4 * SECOND } else { 0 }),
         // FFmpeg sends its first half second at once.
         |_, captured| captured.saturating_sub(500 * MS),
         |_, captured| captured + if captured < 7 * SECOND { 0 } else { SECOND },
