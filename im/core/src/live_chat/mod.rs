@@ -397,8 +397,8 @@ impl LiveChats {
         }
     }
 
-    /// Removes the members whose room tokens have ended, from the live chats in which that is so for
-    /// one session, or from all for `None`.
+    /// Removes the members whose room tokens have ended, from the live chats in which that is so
+    /// for one session, or from all for `None`.
     pub fn end_lapsed(
         &mut self,
         now: Instant,
