@@ -15,7 +15,7 @@ use crate::{
     dropped::{DropCause, Dropped},
     media::{Frame, Time, Unit},
     mp4::{Fragmenter, InterleavedUnit, Interleaver, Mp4Error, Purpose, Tracks},
-    parameter_sets::ParameterSets,
+    parameter_sets::{changed_config, changes_sps},
 };
 
 /// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
@@ -29,6 +29,9 @@ const PART_US_SOON: u64 = PART_US - 2_000;
 const OVER_US: u64 = 450_000;
 /// The most a playlist says a segment lasts beyond its target.
 const OVER_US_MAX: u64 = 499_000;
+/// The shortest segment between two changes of the SPS. Some encoders number it anew at each key
+/// frame, and the numbers of segments must not outrun the seconds.
+const BETWEEN_CHANGES_US_MIN: u64 = 1_000_000;
 
 /// One stream for HLS.
 #[derive(Debug)]
@@ -244,13 +247,9 @@ impl Segmenter {
     /// Gives a segment whose key frame has other parameter sets an init segment with those, for
     /// players that read them only there. That needs no discontinuity.
     fn follow_parameter_sets(&mut self, frame: &Frame) -> Option<()> {
-        (frame.kind == MediaKind::Video && frame.keyframe).then_some(())?;
         let tracks = &self.writing.coded.as_ref()?.tracks;
-        let mut sets = ParameterSets::of(tracks.video.as_ref()?)?;
-        let (lead, _) = sets.codec().split_at_picture(&frame.data);
-        sets.update_from(lead).then_some(())?;
-
-        let tracks = Tracks { video: Some(Arc::new(sets.config()?)), ..tracks.clone() };
+        let config = changed_config(tracks.video.as_ref()?, frame)?;
+        let tracks = Tracks { video: Some(Arc::new(config)), ..tracks.clone() };
         self.write_init_segment(tracks);
         Some(())
     }
@@ -295,7 +294,7 @@ impl Segmenter {
         let (passed, wanted) = (frame.dts.since(open.begins), us(self.settings.segment));
         // Key frames come a little early by rounding, or much too early.
         let is_good = frame.keyframe && (frame.kind == MediaKind::Video || !has_video);
-        if is_good && passed >= wanted - wanted / 8 {
+        if is_good && (passed >= wanted - wanted / 8 || self.is_init_segment_due(open, frame)) {
             return true;
         }
         let longest = match self.target_s {
@@ -308,6 +307,15 @@ impl Segmenter {
             MediaKind::Audio => (self.pace.audio.us, if has_video { STEP_US_MAX / 2 } else { 0 }),
         };
         passed + lasts > longest + grace || self.open_bytes() > self.settings.bytes_max / 4
+    }
+
+    /// Whether a key frame ends the open segment early, because it has another SPS.
+    fn is_init_segment_due(&self, open: &Segment, frame: &Frame) -> bool {
+        let follows_change =
+            self.kept.back().is_some_and(|before| !Arc::ptr_eq(&before.coded, &open.coded));
+        let shortest_us = if follows_change { BETWEEN_CHANGES_US_MIN } else { PART_US_MIN };
+        frame.dts.since(open.begins) >= shortest_us
+            && open.coded.tracks.video.as_ref().is_some_and(|video| changes_sps(video, frame))
     }
 
     /// Whether a part ends before this frame.

@@ -241,6 +241,19 @@ fn a_change_between_key_frames_is_in_its_frame_and_then_in_the_configuration() {
 }
 
 #[test]
+fn a_configuration_has_only_the_sps_in_use_and_its_pps() {
+    let renumbered = [sets::RENUMBERED_SPS, sets::SECOND_PPS, sets::SECOND_IDR];
+    let first = Unit::Video(sets::config(SPS, PPS));
+    let second = Unit::Video(sets::config(renumbered[0], renumbered[1]));
+    // The last key frame goes back to sets that only the first configuration had.
+    let sent = [first.clone(), picture(&[IDR]), picture(&renumbered), picture(&[IDR])];
+    let expected =
+        [first.clone(), picture(&[IDR]), second, picture(&renumbered[2..]), first, picture(&[IDR])];
+    assert_eq!(normalised(&sent), expected);
+    assert_eq!(normalised(&expected), expected, "an edge changes nothing more");
+}
+
+#[test]
 fn sets_that_change_back_stay_in_their_key_frame() {
     let config = Unit::Video(sets::config(SPS, PPS));
     let sent = [config, picture(&[IDR]), picture(&[OTHER_PPS, INTER]), picture(&[SPS, PPS, IDR])];

@@ -11,20 +11,22 @@ pub(crate) mod tests;
 use std::collections::BTreeMap;
 
 use bytes::{Bytes, BytesMut};
+use proto::media::MediaKind;
 
 pub use self::carrier::SetCarrier;
 use crate::{
     h264::{self, Rbsp},
     hevc,
-    media::VideoConfig,
+    media::{Frame, VideoConfig},
     nal::{NalCodec, NalRole, SetKind},
 };
 
-/// Most bytes of all sets that are kept; real streams have a few hundred. A set beyond that stays
-/// in its frame, so that only viewers who join later lack it.
-const KEPT_BYTES_MAX: usize = 32 * 1024;
-/// Most sets of each kind that an `avcC` record has room for.
-const AVCC_SPS_MAX: usize = 31;
+/// Most bytes of the sets that are kept beside the largest; real streams have a few hundred. A set
+/// beyond that stays in its frame, so that only viewers who join later lack it.
+const KEPT_BYTES_MAX: usize = 4 * 1024;
+/// The largest set that is kept: a PPS with a map of slice groups for 4K video fits.
+const SET_BYTES_MAX: usize = 16 * 1024;
+/// Most PPS that an `avcC` record has room for.
 const AVCC_PPS_MAX: usize = 255;
 
 /// Whether a decoder that was opened for one configuration can go on with the other, if the
@@ -33,6 +35,33 @@ const AVCC_PPS_MAX: usize = 255;
 pub fn is_interchangeable(one: &VideoConfig, other: &VideoConfig) -> bool {
     let format = |config| ParameterSets::of(config)?.format();
     one == other || format(one).is_some_and(|known| Some(known) == format(other))
+}
+
+/// The configuration for a file or a segment that begins with a key frame. `None`: the frame is no
+/// key frame of video, or its parameter sets change nothing in `config`.
+pub(crate) fn changed_config(config: &VideoConfig, frame: &Frame) -> Option<VideoConfig> {
+    let (_, after) = sets_around(config, frame)?;
+    after.config()
+}
+
+/// Whether it is a key frame that brings another SPS than the one in `config`.
+pub(crate) fn changes_sps(config: &VideoConfig, frame: &Frame) -> bool {
+    sets_around(config, frame)
+        .is_some_and(|(before, after)| before.active_sps() != after.active_sps())
+}
+
+/// The sets before and after a key frame, if it changes them.
+fn sets_around(config: &VideoConfig, frame: &Frame) -> Option<(ParameterSets, ParameterSets)> {
+    (frame.kind == MediaKind::Video && frame.keyframe).then_some(())?;
+    let codec = NalCodec::of(config.codec)?;
+    let (lead, picture) = codec.split_at_picture(&frame.data);
+    h264::nals(lead).find(|nal| codec.is_parameter_set(nal))?;
+
+    let before = ParameterSets::of(config)?;
+    let mut after = before.clone();
+    after.update_from(lead);
+    after.activate(h264::nals(picture).next().unwrap_or_default());
+    (before != after).then_some((before, after))
 }
 
 /// What a decoder is opened for.
@@ -94,7 +123,9 @@ impl ParameterSets {
             return false;
         }
         let others = self.sets.iter().filter(|(other, _)| **other != key);
-        if others.map(|(_, set)| set.len()).sum::<usize>() + nal.len() > KEPT_BYTES_MAX {
+        let lengths = others.map(|(_, set)| set.len()).chain([nal.len()]);
+        let largest = lengths.clone().max().unwrap_or_default();
+        if largest > SET_BYTES_MAX || lengths.sum::<usize>() - largest > KEPT_BYTES_MAX {
             // The one that it replaces must not be put before later frames.
             return self.sets.remove(&key).is_some();
         }
@@ -145,17 +176,17 @@ impl ParameterSets {
         units.freeze()
     }
 
-    /// The configuration with all sets. `None`: a kind is missing.
+    /// The configuration with the SPS in use and the PPS that refer to it. `None`: a kind is
+    /// missing.
     pub(crate) fn config(&self) -> Option<VideoConfig> {
-        // A record's first SPS says its size and its profile.
-        let active = self.active_sps()?;
-        let others = self.of_kind(SetKind::Sequence).filter(|sps| *sps != active);
-        let mut sps: Vec<Bytes> = [active].into_iter().chain(others).cloned().collect();
-        let mut pps: Vec<Bytes> = self.of_kind(SetKind::Picture).cloned().collect();
+        // Some encoders take new ids at each key frame, and some servers refuse a second SPS.
+        let sps = vec![self.active_sps()?.clone()];
+        let is_usable = |pps: &&Bytes| sps_id_in(self.codec, pps) == self.active_sps;
+        let mut pps: Vec<Bytes> =
+            self.of_kind(SetKind::Picture).filter(is_usable).cloned().collect();
         match self.codec {
             _ if pps.is_empty() => None,
             NalCodec::H264 => {
-                sps.truncate(AVCC_SPS_MAX);
                 pps.truncate(AVCC_PPS_MAX);
                 h264::read_config(h264::Config { length_bytes: 4, sps, pps }.write()?)
             }

@@ -12,6 +12,7 @@ use crate::{
     dropped::{DropCause, Dropped},
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
     mp4::{Fragmenter, Index, InterleavedUnit, Interleaver, Mp4Error, Tracks},
+    parameter_sets::changed_config,
 };
 
 /// Largest fragment, in bytes: one that grows faster than a disk is written earlier.
@@ -190,7 +191,17 @@ impl Recorder {
         (self.tracks, self.begins) = (Some(tracks), true);
     }
 
+    /// Keeps the parameter sets of the latest key frame for the next file's init segment.
+    fn follow_parameter_sets(&mut self, frame: &Frame) {
+        if let Some(video) = self.tracks.as_mut().and_then(|tracks| tracks.video.as_mut())
+            && let Some(config) = changed_config(video, frame)
+        {
+            *video = Arc::new(config);
+        }
+    }
+
     fn push_frame(&mut self, frame: &Frame, wall_ms: u64) {
+        self.follow_parameter_sets(frame);
         let has_video = self.tracks.as_ref().is_some_and(|tracks| tracks.video.is_some());
         let is_start = frame.keyframe && (frame.kind == MediaKind::Video || !has_video);
         if is_start && self.file.as_ref().is_some_and(|file| file.is_full(frame, &self.rules)) {

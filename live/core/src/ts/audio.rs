@@ -8,6 +8,10 @@ use proto::media::MediaKind;
 use super::{Output, adts, latm::LatmReader, opus, pes::Pes};
 use crate::media::{AudioConfig, Frame, Time, Unit};
 
+/// Audio that was readable is reported as dropped when more bytes in a row had no frame: 4 s at
+/// 128 kbit/s.
+pub(super) const SKIPPED_BYTES_MAX: usize = 64 * 1024;
+
 /// How the frames of a stream are marked.
 #[derive(Clone, Debug)]
 pub(super) enum Framing {
@@ -51,6 +55,8 @@ pub(super) struct AudioReader {
     /// It is not known where the next frame begins.
     is_searching: bool,
     has_skipped: bool,
+    /// Since the last frame that could be read.
+    skipped_bytes: usize,
 }
 
 impl AudioReader {
@@ -64,6 +70,7 @@ impl AudioReader {
             sent_config: None,
             is_searching: false,
             has_skipped: false,
+            skipped_bytes: 0,
         }
     }
 
@@ -88,6 +95,7 @@ impl AudioReader {
                     output.losses.frames_dropped += u64::from(!self.is_searching);
                     self.is_searching = true;
                     self.has_skipped = true;
+                    self.skipped_bytes += 1;
                     self.buffer.advance(1);
                     consumed += 1;
                 }
@@ -105,9 +113,9 @@ impl AudioReader {
         self.stamped_at = None;
     }
 
-    /// Whether data has come, and never a frame.
+    /// Whether data has come, and never a frame, or none for long.
     pub(super) const fn is_unreadable(&self) -> bool {
-        self.has_skipped && self.sent_config.is_none()
+        (self.has_skipped && self.sent_config.is_none()) || self.skipped_bytes > SKIPPED_BYTES_MAX
     }
 
     fn frame_start(&self) -> FrameStart {
@@ -147,6 +155,7 @@ impl AudioReader {
         };
         if single.is_none() && several.is_empty() {
             output.losses.frames_dropped += 1;
+            self.skipped_bytes += frame.len();
             // LATM states its configuration only now and then. The frames before it take time too.
             self.stamped_at = None;
             self.has_skipped |= !matches!(&self.framing, Framing::Latm(it) if it.awaits_config());
@@ -158,6 +167,7 @@ impl AudioReader {
 
     fn push_packet(&mut self, packet: AudioPacket, output: &mut Output) {
         let AudioPacket { config, samples, data } = packet;
+        self.skipped_bytes = 0;
         if self.sent_config.as_ref() != Some(&config) {
             // The samples so far were counted at another rate.
             self.stamped_at = self.next_time();

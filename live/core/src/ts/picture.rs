@@ -1,5 +1,7 @@
 //! Converts H.264 and HEVC access units from start codes to frames, and joins pairs of fields.
 
+use std::sync::Arc;
+
 use bytes::BytesMut;
 
 use super::{
@@ -40,12 +42,17 @@ pub(super) struct Picture {
     pub(super) header: SliceHeader,
     pub(super) timestamps: Option<Timestamps>,
     /// The sets at its first slice, if decoding may begin there and all kinds have come.
-    pub(super) config: Option<VideoConfig>,
+    pub(super) config: Option<Arc<VideoConfig>>,
 }
 
 impl Picture {
-    /// Reads an access unit, and updates `sets` with its own. `None`: there is no slice in it.
-    pub(super) fn read(unit: AccessUnit<'_>, sets: &mut ParameterSets) -> Option<Self> {
+    /// Reads an access unit, and updates `sets` with its own. `cached_config` is their
+    /// configuration until they change. `None`: there is no slice in it.
+    pub(super) fn read(
+        unit: AccessUnit<'_>,
+        sets: &mut ParameterSets,
+        cached_config: &mut Option<Arc<VideoConfig>>,
+    ) -> Option<Self> {
         let codec = sets.codec();
         let mut data = BytesMut::with_capacity(unit.byte_count() + 64);
         let mut first_slice = None;
@@ -56,19 +63,26 @@ impl Picture {
             match codec.role(nal) {
                 NalRole::Delimiter | NalRole::Filler => continue,
                 NalRole::ParameterSet(_) => {
-                    sets.update(nal);
+                    if sets.update(nal) {
+                        *cached_config = None;
+                    }
                     has_sets = true;
                 }
                 NalRole::Slice { .. } if first_slice.is_none() => {
-                    sets.activate(nal);
+                    if sets.activate(nal) {
+                        *cached_config = None;
+                    }
                     let header = SliceHeader::read(nal, sets).unwrap_or_default();
                     let random_access = match random_access(codec, nal) {
                         by_slice if is_recovery_point => by_slice.max(RandomAccess::Open),
                         RandomAccess::Unmarked if !has_sets => RandomAccess::No,
                         by_slice => by_slice,
                     };
-                    let config =
-                        if random_access == RandomAccess::No { None } else { sets.config() };
+                    let can_begin = random_access != RandomAccess::No;
+                    if can_begin && cached_config.is_none() {
+                        *cached_config = sets.config().map(Arc::new);
+                    }
+                    let config = cached_config.as_ref().filter(|_| can_begin).cloned();
                     first_slice = Some((random_access, header, config));
                 }
                 NalRole::Prefix => is_recovery_point |= has_recovery_point(codec, nal),
@@ -85,8 +99,14 @@ impl Picture {
     /// both in one sample.
     pub(super) fn is_completed_by(&self, next: &Self) -> bool {
         let other = |field: Field| Field { is_bottom: !field.is_bottom, ..field };
-        self.header.field.is_some_and(|field| next.header.field == Some(other(field)))
-            && next.random_access != RandomAccess::Closed
+        let begins_anew = match next.random_access {
+            RandomAccess::Closed => true,
+            // Both fields of a key frame may be marked.
+            RandomAccess::Open => self.random_access < RandomAccess::Open,
+            RandomAccess::Unmarked | RandomAccess::No => false,
+        };
+        !begins_anew
+            && self.header.field.is_some_and(|field| next.header.field == Some(other(field)))
     }
 }
 

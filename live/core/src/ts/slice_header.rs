@@ -25,6 +25,8 @@ pub(super) struct SliceHeader {
 pub(super) struct Field {
     pub(super) frame_number: u32,
     pub(super) is_bottom: bool,
+    /// `nal_ref_idc` is not 0. Other fields share their number with the next frame.
+    pub(super) is_reference: bool,
 }
 
 /// The low bits of a picture order count, which grows in the order of presentation.
@@ -71,7 +73,9 @@ impl SliceHeader {
             OrderCount::LowBits(count) => PictureOrder::read(&mut bits, count),
             OrderCount::Deltas | OrderCount::Cycle | OrderCount::AsDecoded => None,
         };
-        Some(Self { field: is_field.then_some(Field { frame_number, is_bottom }), order })
+        let is_reference = slice.first()? & 0x60 != 0;
+        let field = is_field.then_some(Field { frame_number, is_bottom, is_reference });
+        Some(Self { field, order })
     }
 
     fn read_hevc(slice: &[u8], sps: &hevc::Sps, pps: &[u8]) -> Option<Self> {

@@ -32,6 +32,8 @@ pub(super) struct VideoReader {
 #[derive(Clone, Debug)]
 struct FrameReader {
     sets: ParameterSets,
+    /// The configuration of `sets`, if it was needed since they changed.
+    config: Option<Arc<VideoConfig>>,
     sent_config: Option<Arc<VideoConfig>>,
     /// Frames are missing before the next one, which may need the sets that they had.
     has_dropped: bool,
@@ -59,6 +61,7 @@ impl VideoReader {
     pub(super) const fn new(codec: NalCodec) -> Self {
         let frames = FrameReader {
             sets: ParameterSets::new(codec),
+            config: None,
             sent_config: None,
             has_dropped: false,
             first_field: None,
@@ -101,8 +104,10 @@ impl VideoReader {
 
 impl FrameReader {
     fn read(&mut self, unit: AccessUnit<'_>, output: &mut Output) {
-        let Some(picture) = Picture::read(unit, &mut self.sets) else { return };
+        let Some(picture) = Picture::read(unit, &mut self.sets, &mut self.config) else { return };
         if !unit.is_whole {
+            // At the start it is a late join, and after a gap it has been counted.
+            output.losses.gaps += u64::from(matches!(self.state, State::Passing));
             self.first_field = None;
             output.losses.frames_dropped += 1;
             return self.await_keyframe(output);
@@ -164,14 +169,14 @@ impl FrameReader {
         let has_dropped = mem::take(&mut self.has_dropped);
         let config = match (keyframe, has_dropped) {
             (true, _) => picture.config,
-            (false, true) => self.sets.config(),
+            (false, true) => self.sets.config().map(Arc::new),
             (false, false) => None,
         };
         // After a gap even the same one is news: a frame may have changed a set in between.
-        let is_news = |config: &VideoConfig| {
-            (keyframe && has_dropped) || self.sent_config.as_deref() != Some(config)
+        let is_news = |config: &Arc<VideoConfig>| {
+            (keyframe && has_dropped) || self.sent_config.as_ref() != Some(config)
         };
-        if let Some(config) = config.filter(is_news).map(Arc::new) {
+        if let Some(config) = config.filter(is_news) {
             self.sent_config = Some(Arc::clone(&config));
             output.push(Unit::Video(config));
         }

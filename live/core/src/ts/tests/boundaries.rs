@@ -104,7 +104,37 @@ fn a_picture_without_its_first_slice_is_no_key_frame() {
     let mut muxer = Muxer::with(&[H264]);
     muxer.video(0, &picture(&SETS, [0x65, 0x42], 0, 9));
     muxer.frames(1..6);
-    assert_eq!(Outcome::of(&muxer.bytes()).video(), [5]);
+    let outcome = Outcome::of(&muxer.bytes());
+    assert_eq!((outcome.video(), outcome.losses.gaps), (vec![5], 0));
+}
+
+#[test]
+fn a_picture_without_its_first_slice_is_a_gap_within_a_stream() {
+    let mut muxer = Muxer::with(&[H264]);
+    muxer.frames(0..2);
+    muxer.video(2, &picture(&DELIMITER, LATER_SLICE, 2, 9));
+    muxer.video(3, &picture(&DELIMITER, INTER, 3, 9));
+    muxer.frames(4..6);
+    let outcome = Outcome::of(&muxer.bytes());
+    assert_eq!((outcome.video(), outcome.losses.gaps), (vec![0, 1, 5], 1));
+}
+
+#[test]
+fn a_lone_field_is_not_joined_to_the_next_frame_of_its_number() {
+    let bottom = slice(false, 1, "1 1", 3);
+    let top = slice(false, 1, "1 0", 4);
+    let mut unreferenced = bottom.clone();
+    unreferenced[DELIMITER.len() + 3] = h264::SLICE;
+    let recovery_point = [0, 0, 1, h264::SEI, 6, 1, 0xC4, 0x80];
+    let recovering = [&DELIMITER[..], &recovery_point, &top[DELIMITER.len()..]].concat();
+
+    for (lone, next) in [(&unreferenced, &top), (&bottom, &recovering)] {
+        let mut muxer = Muxer::with(&[H264]);
+        muxer.video(0, &[interlaced_sets(), slice(true, 0, "0", 0)].concat());
+        muxer.video(1, lone);
+        muxer.video(2, next);
+        assert_eq!(Outcome::of(&muxer.bytes()).frames(MediaKind::Video).len(), 3);
+    }
 }
 
 #[test]

@@ -180,6 +180,25 @@ fn aac_is_found_behind_other_bytes_and_reported_if_it_never_is() {
 }
 
 #[test]
+fn aac_that_becomes_unreadable_is_reported_until_it_is_readable_again() {
+    let mut muxer = Muxer::with(&[AAC]);
+    muxer.write(AUDIO, &sized_pes(0, &adts(0, 50)));
+    // The channel configuration 0.
+    let mut unreadable = adts(1, 1_024);
+    unreadable[3] &= 0x3F;
+    muxer.write(AUDIO, &sized_pes(1_920, &unreadable));
+    assert_eq!(Outcome::of(&muxer.bytes()).dropped_track, None);
+
+    for _ in 0..crate::ts::audio::SKIPPED_BYTES_MAX / 1_024 {
+        muxer.write(AUDIO, &sized_pes(3_840, &unreadable));
+    }
+    assert_eq!(Outcome::of(&muxer.bytes()).dropped_track, Some(DroppedTrack::UnreadableAudio));
+
+    muxer.write(AUDIO, &sized_pes(9_000, &adts(2, 50)));
+    assert_eq!(Outcome::of(&muxer.bytes()).dropped_track, None);
+}
+
+#[test]
 fn aac_is_found_when_every_pes_packet_is_shorter_than_a_frame() {
     let audio = [adts(0, 50), adts(1, 50), adts(2, 50)].concat();
     let mut muxer = Muxer::with(&[AAC]);
