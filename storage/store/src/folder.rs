@@ -93,10 +93,13 @@ pub(crate) struct Folder {
 }
 
 impl Folder {
+    /// `locked` has the folders that this node has locked so far: released versions let two
+    /// collections share one.
     pub(crate) fn open(
         collection: Collection,
         settings: &VolumeSettings,
         node: NodeId,
+        locked: &mut Vec<PathBuf>,
     ) -> Result<Self, FolderError> {
         let mut folder = Self::at(settings.folder.clone());
         if !settings.is_folder_configured && !folder.root.exists() {
@@ -109,18 +112,22 @@ impl Folder {
         }
 
         // Released versions let nodes share the folder of recordings. The usual one is in a node's
-        // data folder, where another id is damage.
-        let may_be_shared = collection == Collection::Recordings && settings.is_folder_configured;
+        // data folder, where another id is damage unless the node has stepped aside before.
+        let aside = folder.root.join(format!("node-{}", node.0));
+        let may_be_shared = collection == Collection::Recordings
+            && (settings.is_folder_configured || aside.is_dir());
         match folder.claim(key, node) {
             Err(shared @ FolderError::Shared { .. }) if may_be_shared => {
-                folder = Self::at(folder.root.join(format!("node-{}", node.0)));
+                folder = Self::at(aside);
                 tracing::warn!(copies = ?folder.root, "{shared}");
                 folder.claim(key, node)?;
             }
             claimed => claimed?,
         }
-        if settings.is_folder_configured {
+        let resolved = folder.root.canonicalize().unwrap_or_else(|_| folder.root.clone());
+        if settings.is_folder_configured && !locked.contains(&resolved) {
             folder.lock_marker(key)?;
+            locked.push(resolved);
         }
 
         if let Err(error) = std::fs::remove_dir_all(folder.scratch())
@@ -333,6 +340,15 @@ impl Folder {
         disk::remove(&partial).await.and(replaced)
     }
 
+    /// Writes the marker if it is wrong, and in place: a new file would not have this node's lock.
+    pub(crate) async fn mend_marker(&self, node: NodeId) -> io::Result<()> {
+        let owner = format!("{}\n", node.0);
+        if fs::read(self.marker()).await.is_ok_and(|found| found == owner.as_bytes()) {
+            return Ok(());
+        }
+        fs::write(self.marker(), owner).await
+    }
+
     /// Makes a synced file this node's copy, durably.
     pub(crate) async fn keep(&self, from: &Path, name: &PartName) -> io::Result<()> {
         let _in_flight = self.writes.begin();
@@ -417,7 +433,8 @@ pub async fn stems_in<Id: FromStr + Ord + Send + 'static>(folder: PathBuf) -> io
 #[must_use]
 pub fn is_part_of_backups(folder: &Path) -> bool {
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
-    let has_usual_name = Collection::ALL.iter().any(|usual| folder.ends_with(usual.name()));
+    let mut names = Collection::ALL.map(Collection::name).into_iter().chain(["rows", "uploaded"]);
+    let has_usual_name = names.any(|name| folder.ends_with(name));
     let lies_beside_rows = folder.with_file_name("rows").is_dir();
     has_usual_name && lies_beside_rows && !Folder::at(folder).marker().exists()
 }
@@ -434,31 +451,36 @@ mod tests {
         let open = |configured: PathBuf, node| {
             let settings =
                 VolumeSettings::new(&crate::Config::default(), configured, root.clone(), 0);
-            Folder::open(Collection::Recordings, &settings, NodeId(node))
+            Folder::open(Collection::Recordings, &settings, NodeId(node), &mut Vec::new())
         };
 
         open(root.clone(), 3).unwrap();
         assert!(matches!(open(PathBuf::new(), 1), Err(FolderError::Shared { owner: 3, .. })));
         assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
+        assert_eq!(open(PathBuf::new(), 1).unwrap().root(), root.join("node-1"));
         std::fs::remove_dir_all(root).unwrap();
     }
 
-    #[test]
-    fn a_folder_of_backups_and_one_that_a_clone_uses_are_refused() {
+    #[tokio::test]
+    async fn a_folder_of_backups_and_one_that_a_clone_uses_are_refused() {
         let root = std::env::temp_dir().join(format!("stoa-{:016x}", rand::random::<u64>()));
-        let open = |name: &str| {
+        let open = |name: &str, locked: &mut Vec<PathBuf>| {
             let config = crate::Config::default();
             let settings = VolumeSettings::new(&config, root.join(name), PathBuf::new(), 0);
-            Folder::open(Collection::Files, &settings, NodeId(1))
+            Folder::open(Collection::Files, &settings, NodeId(1), locked)
         };
         for name in ["rows", "files"] {
             std::fs::create_dir_all(root.join(name)).unwrap();
         }
         std::os::unix::fs::symlink(root.join("files"), root.join("link")).unwrap();
-        assert!(matches!(open("link"), Err(FolderError::OfBackups { .. })));
+        assert!(matches!(open("link", &mut Vec::new()), Err(FolderError::OfBackups { .. })));
 
-        let _original = open("chat").unwrap();
-        assert!(matches!(open("chat"), Err(FolderError::InUse { .. })));
+        let mut locked = Vec::new();
+        let original = open("chat", &mut locked).unwrap();
+        open("chat/../chat", &mut locked).unwrap();
+        std::fs::write(original.marker(), "damaged").unwrap();
+        original.mend_marker(NodeId(1)).await.unwrap();
+        assert!(matches!(open("chat", &mut Vec::new()), Err(FolderError::InUse { .. })));
         std::fs::remove_dir_all(root).unwrap();
     }
 

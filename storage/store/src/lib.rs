@@ -134,7 +134,9 @@ impl Store {
         let buckets = StampedBucket::all(buckets.map(|bucket| bucket.used_by(node.own_cluster())));
 
         let mut disks = space::Disks::default();
-        let mut open = |collection, volume| Volume::open(collection, volume, &node, &mut disks);
+        let mut locked = Vec::new();
+        let mut open =
+            |collection, volume| Volume::open(collection, volume, &node, &mut disks, &mut locked);
         let store = Self(Arc::new(Shared {
             files: Arc::new(open(Collection::Files, settings.files)?),
             library: Arc::new(open(Collection::Library, settings.library)?),

@@ -249,8 +249,7 @@ impl Volume {
             && self.node.log.cluster().is_some_and(|own| own.id == stamp)
         {
             self.write_stamp(stamp).await?;
-            let owner = format!("{}\n", self.node.id.0);
-            self.folder.replace(&self.folder.marker(), owner.as_bytes()).await?;
+            self.folder.mend_marker(self.node.id).await?;
         }
         Ok(())
     }

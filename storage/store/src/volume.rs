@@ -69,8 +69,9 @@ impl Volume {
         settings: VolumeSettings,
         node: &Arc<LocalNode>,
         disks: &mut Disks,
+        locked: &mut Vec<PathBuf>,
     ) -> Result<Self, FolderError> {
-        let folder = Folder::open(collection, &settings, node.id)?;
+        let folder = Folder::open(collection, &settings, node.id, locked)?;
         let reserve_key = VolumeKeys::of(collection).reserve;
         let channel = if collection == Collection::Files { Channel::Files } else { Channel::Blobs };
 

@@ -248,7 +248,9 @@ async fn a_location_notes_the_last_recorded_backup_for_its_cluster_alone() {
 async fn a_location_in_which_a_node_keeps_its_own_files_is_refused() {
     for stamp in ["files/node", "library/cluster", "uploaded/live/.stoa-cluster"] {
         let vault = Vault::new();
-        vault.location.put_bytes(stamp, b"1").await.unwrap();
+        let path = vault.folder.path().join(stamp);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "1").unwrap();
         let catalog = Catalog::read(&vault.location).await.unwrap();
 
         let writer = Writer::new(&vault.location, &catalog, &vault.encoder).await;
