@@ -77,9 +77,10 @@ impl<'a> Page<'a> {
             assert!(field.doc.ends_with('.'), "{path} needs a doc comment of whole sentences");
 
             let inner = inner_table(structs, &path, &field.kind, default);
+            let is_optional = table.has_defaults || field.has_default;
             match inner {
                 Some(inner) => inner_tables.push((field, default, inner)),
-                None => self.add_key(&path, field, table.has_defaults.then_some(default)),
+                None => self.add_key(&path, field, is_optional.then_some(default)),
             }
         }
 
@@ -159,7 +160,7 @@ fn entry_defaults(path: &str, entry: &Struct) -> Value {
         let is_text = matches!(&field.kind, Kind::Named(name) if name == "String");
         (field.name.clone(), if is_text { json!("") } else { json!(0) })
     };
-    let required = entry.fields.iter().filter(|_| !entry.has_defaults);
+    let required = entry.fields.iter().filter(|field| !entry.has_defaults && !field.has_default);
     let smallest: Map<String, Value> = required.map(placeholder).collect();
 
     let given = path.rsplit('.').fold(json!([smallest]), |inner, key| json!({ key: inner }));

@@ -23,6 +23,8 @@ pub(super) struct Field {
     /// The doc comment, as one line.
     pub(super) doc: String,
     pub(super) kind: Kind,
+    /// Whether it may be left out although the others may not.
+    pub(super) has_default: bool,
     is_flattened: bool,
 }
 
@@ -110,6 +112,7 @@ impl Field {
             name: field.ident.as_ref()?.to_string(),
             doc: lines.join(" "),
             kind: Kind::new(&field.ty)?,
+            has_default: has_serde_option(&field.attrs, "default"),
             is_flattened: has_serde_option(&field.attrs, "flatten"),
         })
     }
