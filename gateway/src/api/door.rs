@@ -46,6 +46,10 @@ impl GatewayState {
     ) -> Result<(), Error> {
         let decision = self.ask_door(room, identity, passes_as_host(grant)).await?;
         self.keep_waiting(room, identity, &grant.name, decision.verdict, address).await?;
+        // An earlier token has the name that a host has changed.
+        if let Some(name) = decision.fixed_name {
+            grant.name = name;
+        }
         if decision.is_muted {
             grant.permission = doors::without_sound(&grant.permission);
         }

@@ -11,7 +11,7 @@ use proto::{
 pub use crate::standing_table::{STANDINGS_MAX, STANDINGS_OF_MEETING_MAX, Standing, StandingTable};
 use crate::{
     State,
-    agent_model::{JobKey, Outcome, REJOIN_WITHIN, Status},
+    agent_model::{Job, JobKey, Outcome, REJOIN_WITHIN, Status},
 };
 
 /// What counts of a verified token that names a room and an identity.
@@ -114,8 +114,11 @@ impl State {
                 !is_inside && now >= *at + REJOIN_WITHIN
             }
             Some(Status::Stopping { .. } | Status::Ended { .. }) => true,
-            // It was moved here from the room of its job.
-            None => !is_inside,
+            // It was moved here from the room of its job, unless that is its successor.
+            None => {
+                let mut others = self.agents.jobs_of(&job.room).filter_map(Job::running);
+                !is_inside || others.any(|run| run.identity == *agent)
+            }
         }
     }
 

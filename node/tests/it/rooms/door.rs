@@ -72,6 +72,8 @@ fn a_host_of_a_link_can_neither_hide_nor_get_a_new_name_past_a_permission() {
         let rename = json!({ "room": "hall", "identity": admitted["identity"], "name": "Guest" });
         node.room_admin("hall").twirp("RoomService/UpdateParticipant", rename).ok().await;
         assert_eq!(name_at_knock().await, "Guest");
+        let again = SignalSocket::join(&node, string(&admitted["token"])).await;
+        assert_eq!(again.participant()["name"], "Guest");
     });
 }
 

@@ -5,6 +5,7 @@ use core::time::Duration;
 use proto::{
     grant::ParticipantKind,
     id::RoomName,
+    level::Level,
     room::{self, LeaveReason, Participant, event::EventKind},
 };
 
@@ -70,6 +71,10 @@ fn on_agent_joined(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participan
 }
 
 fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant, why: LeaveReason) {
+    if tx.level >= Level::RELEASE_0_4 {
+        renew_good_bye(tx, room, agent);
+    }
+
     let now = tx.at;
     let present = Presence::Present(agent.sid.clone());
     let is_its_job = |job: &Job| job.running().is_some_and(|run| run.presence == present);
@@ -98,6 +103,17 @@ fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant,
             }
         };
         lifecycle::end(tx, job, outcome);
+    }
+}
+
+/// An agent that has come back after a good-bye may reconnect again, for as long after each.
+fn renew_good_bye(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
+    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
+    for mut job in select_jobs(tx, room, is_its_job) {
+        if let Status::Ended { outcome: Outcome::Succeeded, at, .. } = &mut job.status {
+            *at = tx.at;
+            put_job(tx, job);
+        }
     }
 }
 

@@ -74,7 +74,8 @@ impl Meeting<'_> {
             let is_its_audience = |egress: &RunningEgress| egress.audience == url.audience;
             let should_play = url.audience.is_some() && running.is_some_and(is_its_audience);
 
-            // The stream has no media, so its body would never come.
+            // A signature names no egress, so a URL opens whichever has its stream's name. That has
+            // no media here, and only the head of an answer comes.
             let flv = format!("/live/{}.flv?{}", url.stream, signature(&url.stream));
             let head = self.node.anonymous().request("HEAD", &flv, Value::Null);
             let is_running = running.is_some_and(|egress| egress.stream == url.stream);

@@ -156,12 +156,12 @@ impl Model {
     }
 
     fn passes_lock(&self, person: &str, is_host: bool) -> bool {
-        !self.is_locked || is_host || self.admitted.contains(person)
+        let is_known = self.admitted.contains(person) || self.inside.contains_key(person);
+        !self.is_locked || is_host || is_known
     }
 
     pub(super) fn switch_lock(&mut self) {
         self.is_locked = !self.is_locked;
-        self.admit_those_inside();
     }
 
     pub(super) fn end_operator(&mut self) {
@@ -184,12 +184,19 @@ impl Model {
         self.inside.insert(person.to_owned(), room);
         self.has_joined.insert(person.to_owned());
         self.spare_those_inside();
-        self.admit_those_inside();
+    }
+
+    pub(super) fn leave(&mut self, person: &str) {
+        self.inside.remove(person);
+        self.admit_if_locked(person);
     }
 
     pub(super) fn assign(&mut self, person: &str, room: usize) {
         self.assigned.insert(person.to_owned(), room);
-        self.inside.entry(person.to_owned()).and_modify(|own| *own = room);
+        if self.inside.get(person).is_some_and(|own| *own != room) {
+            self.inside.insert(person.to_owned(), room);
+            self.admit_if_locked(person);
+        }
     }
 
     pub(super) fn silence(&mut self, person: &str) {
@@ -226,10 +233,10 @@ impl Model {
         self.admitted.insert(person.to_owned());
     }
 
-    /// Those who were inside a locked room can always come back.
-    fn admit_those_inside(&mut self) {
+    /// Those who have left a locked room, even for a breakout room, can always come back.
+    fn admit_if_locked(&mut self, person: &str) {
         if self.is_locked {
-            self.admitted.extend(self.inside.keys().cloned());
+            self.admitted.insert(person.to_owned());
         }
     }
 

@@ -207,7 +207,7 @@ impl<'a> Meeting<'a> {
     }
 
     async fn leave_as(&mut self, person: &str) -> Option<String> {
-        self.model.inside.remove(person);
+        self.model.leave(person);
         self.visits.remove(person)?.0.leave("CLIENT_INITIATED").await;
         Some(format!("{person} leaves"))
     }

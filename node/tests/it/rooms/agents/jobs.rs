@@ -39,6 +39,26 @@ fn a_job_that_fails_starts_again() {
 }
 
 #[test]
+fn an_agent_that_says_good_bye_can_come_back_for_half_a_minute_each_time() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+        let token = talk.worker.nth("assignment", 0).await["token"].take();
+
+        let mut agent = talk.agent;
+        for _ in 0..2 {
+            agent.leave("CLIENT_INITIATED").await;
+            pass(20 * SECOND).await;
+            agent = SignalSocket::join(&node, string(&token)).await;
+        }
+        agent.leave("CLIENT_INITIATED").await;
+        let _ada_again = SignalSocket::join(&node, &talk.adas_token).await;
+        pass(31 * SECOND).await;
+        assert!(SignalSocket::refused(&node, string(&token)).await.text().contains("is over"));
+    });
+}
+
+#[test]
 fn a_job_that_fails_stays_failed_if_its_policy_is_never() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
