@@ -230,6 +230,7 @@ pub(crate) fn register_series() {
         ),
         ("stoa_gateway_forwards_total", "outcome", &["forwarded"]),
         ("stoa_im_searches_total", "method", &["index", "scan"]),
+        ("stoa_live_frames_dropped_total", "output", &["hls", "recording", "push", "viewer"]),
         ("stoa_migrations_total", "outcome", &["migrated", "unsupported"]),
         ("stoa_turn_relayed_bytes_total", "direction", &["in", "out"]),
         ("stoa_turn_connections_total", "protocol", &["turn", "ice_tcp"]),

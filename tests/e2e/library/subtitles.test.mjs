@@ -90,7 +90,8 @@ scenario("a source with other files than the makers' leaves no model, and the fa
   const node = await StoaNode.start({ env: EAGER, config: `[media.speech]\nprogram = "false"\nsource = "${origin}"\nfolder = "${models}"\n${folders}` });
   later({ close: () => node.stop() });
   // A tone is music without a voice, for which no model is needed.
-  const { found, warnings } = (await subtitles(new LibraryClient(node), inFolder("talk.mp4"))).steps[0];
+  await film("out/tone.mp4", { seconds: 10, video: still, audio: "sine=300:r=16000" });
+  const { found, warnings } = (await subtitles(new LibraryClient(node), inFolder("tone.mp4"))).steps[0];
   assert.deepEqual([found.speech, found.cues, Math.round(found.music / 10), warnings[0]], [0, 0, 1, "the audio has music and no voice, so there are no cues"]);
   assert.match(warnings[1], /left out as music.*keepMusic/);
 
