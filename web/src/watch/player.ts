@@ -134,6 +134,10 @@ export class Player {
         this.become({ kind: "broken" });
         return true;
       }
+      // HLS would play the last seconds of a stream that has just ended, as if they were live.
+      const { kind } = await knock(this.place);
+      if (turn !== this.turn || kind === "ended") return false;
+
       // A node that is busy makes no renditions.
       this.quality = "source";
     }
