@@ -33,7 +33,8 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 type IceTcpHandoff = dyn Fn(TcpStream, Vec<u8>) -> bool + Send + Sync;
-type HttpHandoff = dyn Fn(Box<dyn Stream>, SocketAddr, Http, descriptors::SendTimeout) -> bool + Send + Sync;
+type HttpHandoff =
+    dyn Fn(Box<dyn Stream>, SocketAddr, Http, descriptors::SendTimeout) -> bool + Send + Sync;
 
 /// The kind of an HTTP connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
