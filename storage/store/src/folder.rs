@@ -14,7 +14,7 @@
 use std::{
     io::{self, Write as _},
     ops::Range,
-    os::unix::fs::FileExt as _,
+    os::unix::fs::{FileExt as _, MetadataExt as _},
     path::{Path, PathBuf},
     str::FromStr,
 };
@@ -31,6 +31,9 @@ use crate::{VolumeSettings, config::VolumeKeys, disk_watch::DiskWatch};
 
 /// With so many reads that hang, further ones are refused: each would take a thread for ever.
 const HANGING_READS_MAX: usize = 16;
+
+/// A folder's device and inode, which are the same under every path that it is mounted at.
+pub(crate) type FolderId = (u64, u64);
 
 /// Why a folder cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -99,7 +102,7 @@ impl Folder {
         collection: Collection,
         settings: &VolumeSettings,
         node: NodeId,
-        locked: &mut Vec<PathBuf>,
+        locked: &mut Vec<FolderId>,
     ) -> Result<Self, FolderError> {
         let mut folder = Self::at(settings.folder.clone());
         if !settings.is_folder_configured && !folder.root.exists() {
@@ -112,10 +115,13 @@ impl Folder {
         }
 
         // Released versions let nodes share the folder of recordings. The usual one is in a node's
-        // data folder, where another id is damage unless the node has stepped aside before.
+        // data folder, where another id is damage. A node that has stepped aside stays there.
         let aside = folder.root.join(format!("node-{}", node.0));
-        let may_be_shared = collection == Collection::Recordings
-            && (settings.is_folder_configured || aside.is_dir());
+        let is_recordings = collection == Collection::Recordings;
+        if is_recordings && Self::at(aside.clone()).marker().is_file() {
+            folder = Self::at(aside.clone());
+        }
+        let may_be_shared = is_recordings && settings.is_folder_configured && folder.root != aside;
         match folder.claim(key, node) {
             Err(shared @ FolderError::Shared { .. }) if may_be_shared => {
                 folder = Self::at(aside);
@@ -124,10 +130,10 @@ impl Folder {
             }
             claimed => claimed?,
         }
-        let resolved = folder.root.canonicalize().unwrap_or_else(|_| folder.root.clone());
-        if settings.is_folder_configured && !locked.contains(&resolved) {
+        let id = folder.root.metadata().ok().map(|found| (found.dev(), found.ino()));
+        if let Some(id) = id.filter(|id| settings.is_folder_configured && !locked.contains(id)) {
             folder.lock_marker(key)?;
-            locked.push(resolved);
+            locked.push(id);
         }
 
         if let Err(error) = std::fs::remove_dir_all(folder.scratch())
@@ -457,6 +463,7 @@ mod tests {
         open(root.clone(), 3).unwrap();
         assert!(matches!(open(PathBuf::new(), 1), Err(FolderError::Shared { owner: 3, .. })));
         assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
+        std::fs::remove_file(root.join("node")).unwrap();
         assert_eq!(open(PathBuf::new(), 1).unwrap().root(), root.join("node-1"));
         std::fs::remove_dir_all(root).unwrap();
     }
@@ -464,7 +471,7 @@ mod tests {
     #[tokio::test]
     async fn a_folder_of_backups_and_one_that_a_clone_uses_are_refused() {
         let root = std::env::temp_dir().join(format!("stoa-{:016x}", rand::random::<u64>()));
-        let open = |name: &str, locked: &mut Vec<PathBuf>| {
+        let open = |name: &str, locked: &mut Vec<FolderId>| {
             let config = crate::Config::default();
             let settings = VolumeSettings::new(&config, root.join(name), PathBuf::new(), 0);
             Folder::open(Collection::Files, &settings, NodeId(1), locked)

@@ -69,7 +69,7 @@ impl Volume {
         settings: VolumeSettings,
         node: &Arc<LocalNode>,
         disks: &mut Disks,
-        locked: &mut Vec<PathBuf>,
+        locked: &mut Vec<crate::folder::FolderId>,
     ) -> Result<Self, FolderError> {
         let folder = Folder::open(collection, &settings, node.id, locked)?;
         let reserve_key = VolumeKeys::of(collection).reserve;
