@@ -3,6 +3,7 @@
 use core::iter;
 
 use proto::{
+    grant::ParticipantKind,
     id::{Identity, RoomName},
     room::command::{RevokedTokens, TokenDates},
     time::LogTime,
@@ -106,19 +107,25 @@ impl State {
     /// Whether the token of an agent has ended with its job.
     #[must_use]
     pub fn is_job_over(&self, job: &JobKey, agent: &Identity, now: LogTime) -> bool {
-        let is_inside = self.rooms.participant(&job.room, agent).is_some();
-        match self.agents.job(job).map(|job| &job.status) {
+        // Presence goes by identity, which a worker may give to all its jobs, or to a person.
+        let own = self.agents.job(job);
+        let is_successor = |other: &Job| {
+            other.assignment().is_some_and(|run| run.identity == *agent)
+                && own.is_none_or(|own| other.created_at > own.created_at)
+        };
+        let has_successor = || self.agents.jobs_of(&job.room).any(is_successor);
+        let participant = self.rooms.participant(&job.room, agent);
+        let is_inside = participant.is_some_and(|who| who.kind == ParticipantKind::Agent);
+
+        match own.map(|job| &job.status) {
             Some(Status::Waiting { .. } | Status::Running(_)) => false,
             // An SDK that reconnects in full says good-bye first.
             Some(Status::Ended { outcome: Outcome::Succeeded, at, .. }) => {
-                !is_inside && now >= *at + REJOIN_WITHIN
+                has_successor() || (!is_inside && now >= *at + REJOIN_WITHIN)
             }
             Some(Status::Stopping { .. } | Status::Ended { .. }) => true,
-            // It was moved here from the room of its job, unless that is its successor.
-            None => {
-                let mut others = self.agents.jobs_of(&job.room).filter_map(Job::running);
-                !is_inside || others.any(|run| run.identity == *agent)
-            }
+            // It may have been moved here from the room of its job.
+            None => !is_inside || has_successor(),
         }
     }
 

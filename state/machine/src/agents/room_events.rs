@@ -109,11 +109,12 @@ fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant,
 /// An agent that has come back after a good-bye may reconnect again, for as long after each.
 fn renew_good_bye(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
     let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
-    for mut job in select_jobs(tx, room, is_its_job) {
-        if let Status::Ended { outcome: Outcome::Succeeded, at, .. } = &mut job.status {
-            *at = tx.at;
-            put_job(tx, job);
-        }
+    let newest = select_jobs(tx, room, is_its_job).into_iter().max_by_key(|job| job.created_at);
+    if let Some(mut job) = newest
+        && let Status::Ended { outcome: Outcome::Succeeded, at, .. } = &mut job.status
+    {
+        *at = tx.at;
+        put_job(tx, job);
     }
 }
 
