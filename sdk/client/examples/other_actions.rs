@@ -6,7 +6,7 @@ use std::{fs, path::Path, sync::Arc};
 use anyhow::{Context as _, Result, ensure};
 use sdk_client::{
     Client, Error, FileLoginStorage, GroupChange, Login, Options, ProfileChange, View,
-    model::{Event, GroupKind, Role, SendOptions},
+    model::{Content, Event, GroupKind, Role, SendOptions, Timeline},
 };
 use tempfile::TempDir;
 
@@ -26,7 +26,41 @@ async fn main() -> Result<()> {
     files(&ada, &bob, folder.path()).await.context("files")?;
     groups(&ada, &bob).await.context("groups")?;
     people(&ada, &bob).await.context("people")?;
+    absence(&ada, &bob).await.context("absence")?;
     reinstall(&ada, folder.path(), &url).await.context("reinstall")
+}
+
+/// Ada writes while Bob is away, and he gets each message once.
+async fn absence(ada: &Client, bob: &Client) -> Result<()> {
+    bob.block("ada", false).await?;
+    let group = ada.create_group(GroupKind::Private, "Two", vec!["bob".to_owned()]).await?;
+    let chat = group.conversation;
+    ada.wait_until_sent(&ada.send_text(&chat, "root").await?).await?;
+    let timeline = ada.timeline(&chat, None, 1).await?;
+    let newest = |all: &Timeline| all.messages.last().filter(|own| own.sender == "ada")?.seq;
+    let root = newest(&until(&timeline, |all| newest(all).is_some()).await?);
+
+    let messages = bob.new_messages().await?;
+    while messages.next().await.context("no root")?.conversation != chat {}
+    bob.suspend().await?;
+    let reply = SendOptions { thread: root, ..SendOptions::default() };
+    ada.send(&chat, Content::Text { text: "reply".to_owned() }, reply).await?;
+    ada.wait_until_sent(&ada.send_text(&chat, "last").await?).await?;
+    bob.resume().await?;
+
+    let mut received = Vec::new();
+    while received.len() < 2 {
+        let message = messages.next().await.context("no message")?;
+        received.extend(Some(message).filter(|message| message.conversation == chat));
+    }
+    ensure!(received.iter().map(|message| message.content.plain_text()).eq(["reply", "last"]));
+
+    let seq = received.first().and_then(|reply| reply.seq).context("no number")?;
+    until(&bob.timeline_at(&chat, seq, 5).await?, |at| at.thread == root).await?;
+    ensure!(ada.receipts(&chat, seq).await?.read.iter().all(|user| user != "bob"));
+    ada.pin_message(&chat, seq, true).await?;
+    ensure!(bob.pins(&chat).await? == [seq]);
+    Ok(())
 }
 
 /// Only the login is left of the earlier installation.

@@ -21,7 +21,7 @@ use crate::{
     server::Server,
     session::{self, LoadedStore, Session},
     tokens::Tokens,
-    view::{PageRequest, Query, Views},
+    view::{Page, PageRequest, Query, Views},
 };
 
 /// Further callers wait.
@@ -143,9 +143,9 @@ impl Driver {
         Ok(view)
     }
 
-    fn extend_view(&mut self, id: u64, count: usize) -> Result<(), Error> {
+    fn extend_view(&mut self, id: u64, page: Page) -> Result<(), Error> {
         let session = self.state.session()?;
-        self.views.extend(id, count)?.refresh(session).map_err(|error| self.fail(error))?;
+        self.views.extend(id, page)?.refresh(session).map_err(|error| self.fail(error))?;
         self.update_interests();
         Ok(())
     }
@@ -171,6 +171,7 @@ impl Driver {
             if !matches!(session.core.status().connection, Connection::Ended { .. }) {
                 return Ok(());
             }
+            self.tokens.drop_access_token();
             // Its store must close first.
             self.state = State::Suspended;
         }
@@ -243,8 +244,8 @@ impl Driver {
                     Some(job) => job(&mut self),
                     None => self.close(),
                 },
-                Some(PageRequest { view, count, reply }) = self.page_requests.recv() => {
-                    drop(reply.send(self.extend_view(view, count)));
+                Some(PageRequest { view, page, reply }) = self.page_requests.recv() => {
+                    drop(reply.send(self.extend_view(view, page)));
                 }
                 () = on_close.notified() => {
                     self.views.remove_closed();

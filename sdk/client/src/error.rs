@@ -121,6 +121,9 @@ impl From<reqwest::Error> for Error {
 
 /// The server's error codes that the client acts on (docs/reference/errors.md).
 pub(crate) mod code {
+    /// From `TokenMissing` to `IdentityMissing`, and `KeyNotPermitted`.
+    pub(crate) const TOKEN_REFUSED: &[u32] =
+        &[1001, 1002, 1003, 1004, 1005, 1006, 1007, 1008, 1070];
     /// `AccountNotFound` and `AccountDisabled`.
     pub(crate) const ACCOUNT_ENDED: &[u32] = &[3001, 3003];
     /// `SessionEnded` and `RefreshInvalid`.

@@ -35,7 +35,8 @@ pub use sdk_core::{
 
 pub use crate::{
     client::{
-        Client, GroupChange, MemberFailure, MemberPage, ProfileChange, PushTarget, SearchPage,
+        Client, DataExport, GroupChange, MemberFailure, MemberPage, NewMessages, ProfileChange,
+        PushTarget, SearchPage,
     },
     driver::wait_for_threads,
     error::Error,

@@ -10,8 +10,8 @@ use sdk_core::{
     ChatCore, Config, Error as CoreError, Output, RequestId, Token, TokenError, Topic,
     UploadOutcome,
     ids::Cmid,
-    model::Event,
-    pb::{client_frame::Body as Request, server_frame::Body as Response},
+    model::{Connection, Event},
+    pb::server_frame::Body as Response,
     record::{Stored, UploadRecord, Write},
 };
 use sdk_store::{Store, StoreError};
@@ -126,13 +126,18 @@ impl Session {
         self.uploads.get(&cmid).map_or(0, |upload| upload.sent_bytes)
     }
 
-    pub(crate) fn request(
+    pub(crate) fn server_time_ms(&self) -> u64 {
+        self.core.server_time_ms(clock::now())
+    }
+
+    /// The result of a request or a change that the core has just taken.
+    pub(crate) fn await_response(
         &mut self,
-        request: Request,
-    ) -> Result<oneshot::Receiver<Result<Response, CoreError>>, Error> {
+        id: RequestId,
+    ) -> oneshot::Receiver<Result<Response, CoreError>> {
         let (reply, response) = oneshot::channel();
-        self.responses.insert(self.core.request(clock::now(), request)?, reply);
-        Ok(response)
+        self.responses.insert(id, reply);
+        response
     }
 
     /// Waits for input or for the core's timer, and hands it to the core. It may be cancelled.
@@ -154,7 +159,12 @@ impl Session {
         while let Some(output) = self.core.poll_output(clock::now()) {
             match output {
                 Output::Commit(writes) => self.commit(&writes)?,
-                Output::Changed(topics) => return Ok(Some(topics)),
+                Output::Changed(topics) => {
+                    if topics.contains(&Topic::Status) {
+                        self.update_last_failure();
+                    }
+                    return Ok(Some(topics));
+                }
                 Output::FetchToken { fresh } => {
                     let tokens = Arc::clone(&self.tokens);
                     self.token_fetches.spawn(async move { tokens.get(fresh).await });
@@ -177,6 +187,17 @@ impl Session {
             }
         }
         Ok(None)
+    }
+
+    /// It comes before the views, so that whoever sees a status finds its cause.
+    fn update_last_failure(&self) {
+        match (self.core.status().connection, self.core.last_failure()) {
+            (Connection::Online, _) => self.tokens.server.clear_failure(),
+            (Connection::Offline | Connection::Ended { .. }, Some(error)) => {
+                self.tokens.server.note_failure(&error.clone().into());
+            }
+            (_, _) => {}
+        }
     }
 
     fn commit(&mut self, writes: &[Write]) -> Result<(), StoreError> {

@@ -46,10 +46,7 @@ impl Socket {
 
         let task = tokio::spawn(async move {
             let code = match open(&tokens.server).await {
-                Ok(stream) => {
-                    tokens.server.clear_failure();
-                    carry(stream, outgoing, &report).await
-                }
+                Ok(stream) => carry(stream, outgoing, &report).await,
                 Err(error) => {
                     tokens.server.note_failure(&error);
                     None

@@ -101,6 +101,14 @@ impl Tokens {
         }
     }
 
+    /// Has the next attempt get a new token, since the server has not taken the last one.
+    pub(crate) fn drop_access_token(&self) {
+        // A fetch that holds the lock brings a new one anyway.
+        if let Ok(mut state) = self.state.try_lock() {
+            state.access = None;
+        }
+    }
+
     /// Waits until a rotation in flight is stored.
     pub(crate) async fn settle(&self) {
         if let Source::Refresh(_) = self.source {
@@ -119,6 +127,7 @@ impl Tokens {
         let request = self.server.rest(Method::DELETE, path).await?;
         let outcome = async { server::check(self.send(request).await?).await };
         match outcome.await {
+            Err(error) if error.has_code(code::TOKEN_REFUSED) => Err(error),
             // There is nothing to end.
             Err(Error::Refused { failure }) if failure.code != 0 => Ok(()),
             Err(Error::Ended { .. }) if matches!(self.source, Source::Refresh(_)) => Ok(()),
@@ -146,6 +155,13 @@ impl Tokens {
             Source::Backend(provider) => ask_backend(provider.as_ref()).await?,
             Source::Refresh(storage) => self.rotate(storage.as_ref(), &mut state).await?,
         };
+        // Only the socket's handshake names its user. An upload or a push target would be the
+        // other's.
+        let subject = claim(&token.text, "sub");
+        if subject.as_ref().and_then(Value::as_str).is_some_and(|user| user != self.user) {
+            return Err(Error::Ended { reason: EndReason::WrongUser });
+        }
+
         state.keep(token.clone());
         Ok(token)
     }
@@ -227,10 +243,15 @@ fn device_of(refresh_token: &str) -> Option<&str> {
     refresh_token.split(':').nth(1).filter(|device| ids::check_id("device", device).is_ok())
 }
 
-/// Reads when a JWT expires. Checking it is the server's job.
 fn access_token(text: String) -> Token {
-    let claims = text.split('.').nth(1).and_then(|part| BASE64_URL_SAFE_NO_PAD.decode(part).ok());
-    let claims = claims.and_then(|json| serde_json::from_slice::<Value>(&json).ok());
-    let expires_at_s = claims.and_then(|claims| claims.get("exp")?.as_u64());
+    // RFC 7519, section 2, allows a fraction of a second.
+    let whole_seconds = |exp: Value| exp.to_string().split('.').next()?.parse().ok();
+    let expires_at_s = claim(&text, "exp").and_then(whole_seconds);
     Token { text, expires_at_s }
+}
+
+/// Reads a claim of a JWT. Checking it is the server's job.
+fn claim(token: &str, name: &str) -> Option<Value> {
+    let json = BASE64_URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    serde_json::from_slice::<Value>(&json).ok()?.get(name).cloned()
 }

@@ -5,7 +5,8 @@ use std::time::Duration;
 use prost::Message as _;
 
 use crate::{
-    Interests, Now, Output, Token, TokenError, Topic,
+    Error, Interests, Now, Output, Token, TokenError, Topic,
+    changes::Changes,
     conversations::Conversations,
     dispatch::{Dispatcher, Lane},
     history::HistoryWork,
@@ -54,6 +55,7 @@ pub struct ChatCore {
     pub(crate) history: HistoryWork,
     pub(crate) threads: ThreadWork,
     pub(crate) outbox: Outbox,
+    pub(crate) changes: Changes,
     pub(crate) unsynced: UnsyncedChanges,
     pub(crate) requests: RequestQueue,
     pub(crate) people: People,
@@ -79,6 +81,7 @@ impl ChatCore {
             conversations: Conversations::new(stored.conversations),
             threads: ThreadWork::default(),
             outbox: Outbox::new(stored.outgoing),
+            changes: Changes::new(stored.changes),
             unsynced: UnsyncedChanges::new(stored.unsynced),
             requests: RequestQueue::default(),
             people: People::default(),
@@ -107,7 +110,8 @@ impl ChatCore {
     /// The socket could not be opened or has ended, with the WebSocket close code if there was one.
     pub fn handle_closed(&mut self, now: Now, code: Option<u16>) {
         self.timer.now = now;
-        self.link.handle_closed(&self.timer, code.map(u32::from), None, &mut self.out);
+        let closing = pb::Closing { code: code.map_or(0, u32::from), ..pb::Closing::default() };
+        self.link.handle_closed(&self.timer, closing, &mut self.out);
     }
 
     /// Takes a binary message of the socket.
@@ -140,6 +144,9 @@ impl ChatCore {
             }
         }
 
+        if self.interests.new_messages && !before.new_messages {
+            self.begin_new_messages();
+        }
         self.threads.keep_only(&self.interests);
         self.people.keep_only(&self.interests);
         self.live_chats.keep_only(&self.interests);
@@ -172,8 +179,23 @@ impl ChatCore {
         Status { connection, synced: connection == Connection::Online && self.sync.has_caught_up() }
     }
 
+    /// Why the last socket ended or did not come about: the server's reason if it gave one. It is
+    /// `None` while online, and if only the driver knows the cause.
+    #[must_use]
+    pub const fn last_failure(&self) -> Option<&Error> {
+        self.link.failure.as_ref()
+    }
+
+    /// The server's clock in Unix milliseconds, by which mutes end. Before the first connection it
+    /// is the device's.
+    #[must_use]
+    pub const fn server_time_ms(&self, now: Now) -> u64 {
+        now.unix_ms.saturating_add_signed(self.link.server_ahead_ms)
+    }
+
     fn pop_output(&mut self) -> Option<Output> {
-        self.conversations.flush(&mut self.out);
+        let server_time_ms = self.server_time_ms(self.timer.now);
+        self.conversations.flush(server_time_ms, &mut self.out);
 
         let status = self.status();
         if std::mem::replace(&mut self.announced, status) != status {
@@ -188,6 +210,8 @@ impl ChatCore {
                 // The sync goes first, since it finds out whether this node is behind the last one.
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.sync.on_connected();
+                self.changes.on_connected();
+                self.conversations.recheck_mutes();
                 self.history.on_connected(self.conversations.iter());
                 self.people.on_connected(resumed);
                 if !resumed {

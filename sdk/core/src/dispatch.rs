@@ -14,7 +14,7 @@ use crate::{
     ChatCore, ThreadId,
     error::code,
     ids::Cmid,
-    link::{RateClass, Urgency},
+    link::{RateClass, Urgency, frame_of},
     pb,
     pb::{client_frame::Body as Request, server_frame::Body as Response},
     requests::AppRequest,
@@ -50,6 +50,8 @@ pub(crate) enum Lane {
     Echo(Cmid),
     /// Only paused: the next attempt of an upload.
     Upload(Cmid),
+    /// A waiting change, by its key.
+    Change(Cmid),
     Unsynced(String),
     Delivered,
     Profiles,
@@ -94,6 +96,7 @@ pub(crate) enum Purpose {
         known_revision: u64,
     },
     Send(Cmid),
+    Change(Cmid),
     Read(pb::Read),
     Settings(pb::ConversationSet),
     Delivered(Vec<pb::Delivered>),
@@ -169,6 +172,8 @@ impl ChatCore {
         let now = self.timer.now.uptime;
         self.dispatcher.paused_until.retain(|_, until| *until > now);
         self.expire_typing();
+        self.expire_mutes();
+        self.release_change_callers();
 
         if !self.link.is_online() {
             self.abandon_requests();
@@ -176,6 +181,7 @@ impl ChatCore {
         }
 
         self.dispatch_outbox();
+        self.dispatch_changes();
         self.dispatch_app_requests();
         self.dispatch_unsynced();
         self.dispatch_shown_history();
@@ -183,6 +189,7 @@ impl ChatCore {
         self.dispatch_threads();
         self.dispatch_live_chats();
         self.dispatch_people();
+        self.dispatch_new_messages();
         self.dispatch_background_history();
         self.dispatch_delivered();
     }
@@ -208,10 +215,20 @@ impl ChatCore {
         *until = self.timer.after(duration).max(*until);
     }
 
+    /// Whether a request with this `as_of` may name messages by their numbers now.
+    pub(crate) const fn may_name_messages(&self, as_of: u64) -> bool {
+        self.link.checks_as_of(as_of) || self.sync.has_confirmed_seqs()
+    }
+
     pub(crate) fn start(&mut self, lane: Lane, request: Request, purpose: Purpose) {
+        self.start_frame(lane, frame_of(request), purpose);
+    }
+
+    /// Starts a request that has a key or an `as_of`.
+    pub(crate) fn start_frame(&mut self, lane: Lane, frame: pb::ClientFrame, purpose: Purpose) {
         // The server would close the socket, and the next one too.
         let limit = self.link.limits().map_or(0, |limits| limits.frame_bytes);
-        let bytes = pb::ClientFrame { rid: 0, body: Some(request.clone()) }.encoded_len();
+        let bytes = frame.encoded_len();
         if limit > 0 && u32::try_from(bytes + FRAME_OVERHEAD_BYTES).is_ok_and(|all| all > limit) {
             let error = pb::Error {
                 code: code::REQUEST_TOO_LARGE,
@@ -225,7 +242,7 @@ impl ChatCore {
             return;
         }
 
-        let rid = self.link.request(&self.timer, request, &mut self.out);
+        let rid = self.link.request(&self.timer, frame, &mut self.out);
         self.dispatcher.busy.insert(lane.clone());
         self.dispatcher.in_flight.insert(rid, (lane, purpose));
     }
@@ -256,7 +273,11 @@ impl ChatCore {
         let paused = match &purpose {
             Purpose::Sync { .. } => Some(Lane::Sync),
             Purpose::List(_) => Some(Lane::Lists),
-            Purpose::Refresh(_) | Purpose::Send(_) | Purpose::Read(_) | Purpose::Settings(_)
+            Purpose::Refresh(_)
+            | Purpose::Send(_)
+            | Purpose::Change(_)
+            | Purpose::Read(_)
+            | Purpose::Settings(_)
                 if error.is_final() =>
             {
                 None
@@ -295,6 +316,7 @@ impl ChatCore {
                 self.on_thread_list(&conversation, known_revision, result);
             }
             Purpose::Send(cmid) => self.on_sent(cmid, result),
+            Purpose::Change(key) => self.on_change_answered(key, result),
             Purpose::Read(read) => self.on_read(&read, result),
             Purpose::Settings(settings) => self.on_settings_stored(settings, result),
             Purpose::Delivered(receipts) => self.on_delivered(receipts, &result),

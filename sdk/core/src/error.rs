@@ -1,6 +1,9 @@
 //! Why an action or a request failed.
 
-use crate::model::{EndReason, Failure};
+use crate::{
+    model::{EndReason, Failure},
+    pb,
+};
 
 /// Why an action or a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,6 +58,11 @@ impl Error {
     }
 }
 
+/// A failure that the client decides by itself. It has no code.
+pub(crate) fn own_failure(name: &str, message: &str) -> pb::Error {
+    pb::Error { name: name.to_owned(), message: message.to_owned(), ..pb::Error::default() }
+}
+
 /// The server's error codes that the core acts on (docs/reference/errors.md).
 pub(crate) mod code {
     pub(crate) const MALFORMED_REQUEST: u32 = 1010;
@@ -62,5 +70,6 @@ pub(crate) mod code {
     pub(crate) const UNSUPPORTED_REQUEST: u32 = 1014;
     pub(crate) const CONVERSATION_NOT_FOUND: u32 = 3025;
     pub(crate) const MESSAGE_NOT_FOUND: u32 = 3026;
+    pub(crate) const ALREADY_SENT: u32 = 3034;
     pub(crate) const FEATURE_NOT_YET: u32 = 5011;
 }

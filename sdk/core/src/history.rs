@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
 
 use crate::{
-    ChatCore, SeqRanges, ThreadId,
+    ChatCore, SeqRanges, ThreadId, Window,
     conversations::{Update, thread_of},
     dispatch::{Lane, Purpose, RequestResult},
     link::{RateClass, Urgency},
@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// A timeline's gap is fetched in pages of this many messages.
-const TIMELINE_PAGE: u64 = 50;
+pub(crate) const TIMELINE_PAGE: u64 = 50;
 /// After a sync, the newest page of this many conversations is fetched, so that they can be read
 /// offline.
 const PREFETCHED_CONVERSATIONS: usize = 20;
@@ -56,8 +56,31 @@ impl ChatCore {
         for (id, from) in self.interests.timelines.clone() {
             self.pull_gap(&id, from, u64::MAX, Urgency::Foreground);
         }
+        for window in self.interests.windows.clone() {
+            self.fill_window(&window);
+        }
         for id in self.interests.conversations() {
             self.start_revisions(&id, Urgency::Foreground);
+        }
+    }
+
+    /// Fetches the page around a window's message, and then those beside what is stored there.
+    fn fill_window(&mut self, window: &Window) {
+        let id = &window.conversation;
+        let Some(record) = self.conversations.get(id) else { return };
+        let seq = record.nearest_visible(window.seq);
+        let Some(stored) = record.covered.range_of(seq) else {
+            self.pull_gap(id, seq, seq.saturating_add(TIMELINE_PAGE / 2), Urgency::Foreground);
+            return;
+        };
+
+        if window.lacks_newer {
+            let high = stored.high.saturating_add(TIMELINE_PAGE);
+            self.pull_gap(id, stored.high.saturating_add(1), high, Urgency::Foreground);
+        }
+        if window.lacks_older {
+            let below = stored.low.saturating_sub(1);
+            self.pull_gap(id, below, below, Urgency::Foreground);
         }
     }
 
@@ -160,9 +183,10 @@ impl ChatCore {
             *cached = page.revision.max(request.after);
         }
 
-        let head = record.state.head;
+        let pb::Conversation { head, read, .. } = record.state;
         for message in &page.messages {
-            if message.seq >= head || message.gone.is_some() {
+            let may_change_mentions = message.edits > 0 && message.seq > read;
+            if message.seq >= head || message.gone.is_some() || may_change_mentions {
                 // The list shows the last message, and one that is gone is not unread.
                 self.conversations.mark_stale(id);
             }

@@ -20,11 +20,28 @@ pub struct ThreadId {
     pub root: u64,
 }
 
+/// The history around one message.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Window {
+    /// Its conversation.
+    pub conversation: String,
+    /// The message's sequence number.
+    pub seq: u64,
+    /// Whether more is wanted before it than the store has without a gap.
+    pub lacks_older: bool,
+    /// The same after it.
+    pub lacks_newer: bool,
+}
+
 /// What the application shows. The driver builds it of all open views, whenever one has changed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Interests {
     /// By conversation, the sequence number from which its history is wanted without gaps.
     pub timelines: BTreeMap<String, u64>,
+    /// Timelines that were opened at a message.
+    pub windows: BTreeSet<Window>,
+    /// Whether the application takes every new message, so that all are fetched.
+    pub new_messages: bool,
     /// Threads whose replies are shown.
     pub thread_replies: BTreeSet<ThreadId>,
     /// Threads whose unread count is shown.
@@ -46,6 +63,38 @@ pub struct Interests {
 impl Interests {
     /// Adds a timeline that the store returned when it was asked for `count` messages.
     pub fn add_timeline(&mut self, timeline: &Timeline, count: usize) {
+        self.add_details(timeline);
+        if timeline.thread.is_some() {
+            return;
+        }
+
+        // A timeline that is not full asks for everything. It is read again after each page.
+        let mut stored = timeline.messages.iter().filter_map(|message| message.seq);
+        let is_full = stored.clone().count() >= count;
+        let from = stored.next().filter(|_| is_full).unwrap_or(1);
+        let wanted = self.timelines.entry(timeline.conversation.clone()).or_insert(from);
+        *wanted = from.min(*wanted);
+    }
+
+    /// Adds a timeline that the store returned when it was asked for `older` messages up to `seq`,
+    /// and `newer` ones after it.
+    pub fn add_window(&mut self, timeline: &Timeline, seq: u64, older: usize, newer: usize) {
+        self.add_details(timeline);
+        if timeline.thread.is_some() {
+            return;
+        }
+
+        let stored = || timeline.messages.iter().filter_map(|message| message.seq);
+        self.windows.insert(Window {
+            conversation: timeline.conversation.clone(),
+            seq,
+            lacks_older: stored().filter(|own| *own <= seq).count() < older,
+            lacks_newer: stored().filter(|own| *own > seq).count() < newer,
+        });
+    }
+
+    /// Adds the senders, the group and the threads that a timeline shows.
+    fn add_details(&mut self, timeline: &Timeline) {
         let conversation = &timeline.conversation;
         let thread_id = |root| ThreadId { conversation: conversation.clone(), root };
         let messages = || timeline.root.iter().chain(&timeline.messages);
@@ -62,13 +111,6 @@ impl Interests {
 
         let roots = messages().filter(|message| message.thread.is_some());
         self.thread_states.extend(roots.filter_map(|message| message.seq).map(thread_id));
-
-        // A timeline that is not full asks for everything. It is read again after each page.
-        let mut stored = messages().filter_map(|message| message.seq);
-        let is_full = stored.clone().count() >= count;
-        let from = stored.next().filter(|_| is_full).unwrap_or(1);
-        let wanted = self.timelines.entry(conversation.clone()).or_insert(from);
-        *wanted = from.min(*wanted);
     }
 
     /// Adds a list of threads that the store returned when it was asked for `count`.
@@ -97,6 +139,7 @@ impl Interests {
     /// Whether any view shows messages or threads of the conversation.
     pub(crate) fn shows(&self, conversation: &str) -> bool {
         self.timelines.contains_key(conversation)
+            || self.windows.iter().any(|window| window.conversation == conversation)
             || self.thread_lists.contains_key(conversation)
             || self.thread_replies.iter().any(|thread| thread.conversation == conversation)
     }
@@ -104,6 +147,8 @@ impl Interests {
     /// The conversations that [`Self::shows`].
     pub(crate) fn conversations(&self) -> BTreeSet<String> {
         let of_threads = self.thread_replies.iter().map(|thread| &thread.conversation);
-        self.timelines.keys().chain(self.thread_lists.keys()).chain(of_threads).cloned().collect()
+        let of_windows = self.windows.iter().map(|window| &window.conversation);
+        let listed = self.timelines.keys().chain(self.thread_lists.keys());
+        listed.chain(of_threads).chain(of_windows).cloned().collect()
     }
 }

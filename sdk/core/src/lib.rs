@@ -19,7 +19,9 @@
 //! - Every write is committed before any output that follows from it: a message before its frame, a
 //!   push before its acknowledgement, a page together with its cursor.
 //! - A conversation has one send in flight, and an upload holds its place.
-//! - No reply or read mark goes out before the socket's sync has confirmed the stored numbers.
+//! - A request names a message by its number only if the server checks that message's time, or the
+//!   socket's sync has confirmed the stored numbers.
+//! - The cache holds only the server's messages. Waiting changes are applied when it is read.
 //! - Within a covered range, the store has every message that the user can see. Every stored
 //!   message has all changes up to its conversation's `cached_revision`.
 //! - One request for the state of conversations is in flight at a time, and what happened meanwhile
@@ -27,10 +29,12 @@
 //!
 //! Codemap: [`model`] what applications see; [`record`] what is stored; `link` the connection and
 //! its rate limits; `chat_core` the public methods; `dispatch` priorities and responses; `sync` the
-//! change log and lists; `conversations` their state; `history` messages; `threads`; `outbox`;
-//! `unsynced` read marks and settings; `requests` the application's own; `people` profiles, groups
-//! and presence; `typing`; `live_chat`; `pushes`; `notification` offline pushes.
+//! change log and lists; `conversations` their state; `history` messages; `new_messages`;
+//! `threads`; `outbox`; `changes` edits and the like; `unsynced` read marks and settings;
+//! `requests` the application's own; `people` profiles, groups and presence; `typing`; `live_chat`;
+//! `pushes`; `notification` offline pushes.
 
+mod changes;
 mod chat_core;
 mod conversations;
 mod dispatch;
@@ -41,6 +45,7 @@ mod interests;
 mod link;
 mod live_chat;
 pub mod model;
+mod new_messages;
 mod notification;
 mod outbox;
 mod output;
@@ -58,9 +63,10 @@ mod unsynced;
 pub use im_schema as pb;
 
 pub use crate::{
+    changes::CHANGES_MAX,
     chat_core::{ChatCore, Config},
     error::Error,
-    interests::{Interests, PRESENCE_USERS_MAX, ThreadId},
+    interests::{Interests, PRESENCE_USERS_MAX, ThreadId, Window},
     link::{Token, TokenError},
     notification::{Notification, NotificationAction, NotificationCall, decode_push},
     outbox::{Draft, OUTBOX_MAX, UploadOutcome},

@@ -40,6 +40,8 @@ pub struct Notification {
     pub text: String,
     /// The call, if it is about one.
     pub call: Option<NotificationCall>,
+    /// The root of the thread in which the message is a reply.
+    pub thread: Option<u64>,
 }
 
 /// What to do with a push notification.
@@ -116,6 +118,7 @@ pub fn decode_push(json: &str) -> Result<Notification, Error> {
         group_name: fields.text("groupName"),
         text: fields.text("text"),
         call,
+        thread: fields.nested("thread").as_u64(),
     })
 }
 

@@ -9,8 +9,9 @@ use crate::{
     ChatCore, Error, Now, Output,
     conversations::Update,
     dispatch::{Lane, Purpose, RequestError, RequestResult},
+    error::own_failure,
     ids::{self, Cmid},
-    link::{RateClass, Urgency},
+    link::{RateClass, Urgency, frame_of},
     model::{Content, SendOptions},
     pb,
     pb::{client_frame::Body as Request, server_frame::Body as Response},
@@ -25,7 +26,7 @@ const UPLOAD_PAUSE_FIRST: Duration = Duration::from_secs(2);
 const UPLOAD_PAUSE_LONGEST: Duration = Duration::from_secs(30);
 /// The server remembers a `cmid` for a week. An older message might be stored twice, so it waits
 /// for the user; a day is left for clocks that differ.
-const AGE_MAX_MS: u64 = 6 * 24 * 60 * 60 * 1_000;
+pub(crate) const AGE_MAX_MS: u64 = 6 * 24 * 60 * 60 * 1_000;
 /// A message that is stored is usually pushed at once. After this long it is fetched.
 const ECHO_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -117,7 +118,7 @@ impl ChatCore {
             Draft::Content(content) => (Some(content.try_into()?), None),
             Draft::File { name, bytes } => (None, Some(UploadRecord { name, bytes, id: None })),
         };
-        self.save_outgoing(OutgoingRecord {
+        let mut record = OutgoingRecord {
             cmid: cmid.to_vec(),
             conversation: conversation.to_owned(),
             position: self.outbox.next_position(),
@@ -125,8 +126,10 @@ impl ChatCore {
             content,
             options: options.into(),
             upload,
-            outcome: None,
-        });
+            ..OutgoingRecord::default()
+        };
+        self.note_seen(&mut record);
+        self.save_outgoing(record);
 
         self.typists.on_sent(conversation);
         self.list_for_outbox(conversation, now.unix_ms);
@@ -149,6 +152,7 @@ impl ChatCore {
         record.position = position;
         record.created_at = now.unix_ms;
         record.outcome = None;
+        self.note_seen(&mut record);
 
         // The server deletes a file that is not sent within a day.
         record.content.take_if(|_| record.upload.is_some());
@@ -156,11 +160,16 @@ impl ChatCore {
         Ok(())
     }
 
-    /// Gives a message up. If an earlier attempt had reached the server, it appears all the same.
+    /// Gives a message up, or a change by its key. If an earlier attempt had reached the server, it
+    /// has its effect all the same.
     ///
     /// # Errors
-    /// [`Error::Invalid`] if the message is not in the outbox, is in flight, or is stored.
+    /// [`Error::Invalid`] if it is not in the outbox, is in flight, or is stored.
     pub fn discard(&mut self, cmid: Cmid) -> Result<(), Error> {
+        if self.changes.find(cmid).is_some() {
+            return self.discard_change(cmid);
+        }
+
         let found = self.outbox.find(&cmid);
         let record = found.ok_or_else(|| Error::invalid("id", "the outbox has no such message"))?;
 
@@ -279,7 +288,8 @@ impl ChatCore {
     /// The numbers that waiting replies name may belong to other messages now, so the user decides.
     pub(crate) fn fail_replies(&mut self, conversation: &str) {
         let waiting = self.outbox.of(conversation).filter(|record| record.outcome.is_none());
-        let replies = waiting.filter(|record| is_reply(record));
+        let replies =
+            waiting.filter(|record| is_reply(record) && !self.link.checks_as_of(record.as_of));
         let cmids = replies.filter_map(|record| Cmid::try_from(record.cmid.as_slice()).ok());
 
         for cmid in cmids.filter(|cmid| !self.is_in_flight(*cmid)).collect::<Vec<_>>() {
@@ -309,6 +319,27 @@ impl ChatCore {
         let waiting: Vec<_> =
             waiting.map(|own| (own.conversation.clone(), own.created_at)).collect();
         waiting.iter().for_each(|(id, created_at)| self.list_for_outbox(id, *created_at));
+    }
+
+    /// Notes how far the device holds the conversation now. Sending reads no further, however long
+    /// the message waits.
+    fn note_seen(&self, record: &mut OutgoingRecord) {
+        let id = &record.conversation;
+        let Some(known) = self.conversations.get(id) else { return };
+
+        let newest = known.state.last.as_ref().map_or(known.state.head, |last| last.seq);
+        let held = match record.options.thread {
+            Some(root) => {
+                let in_history = known.covered.range_of(root).map(|range| range.high);
+                in_history.max(known.threads_covered.get(&root).copied()).unwrap_or(0).min(newest)
+            }
+            None => newest,
+        };
+
+        let named = newest_named(&record.options).unwrap_or(0);
+        record.as_of = self.conversations.time_of(id, held.max(named));
+        // Without a time, a restored server would take the number for that of another message.
+        record.seen = if record.as_of > 0 { held } else { 0 };
     }
 
     /// Lists a conversation that the store lacks, and asks the server whether it has it.
@@ -343,7 +374,7 @@ impl ChatCore {
 
     fn start_send(&mut self, cmid: Cmid, position: u64) {
         let Some(record) = self.outbox.records.get(&position) else { return };
-        if is_reply(record) && !self.sync.has_confirmed_seqs() {
+        if is_reply(record) && !self.may_name_messages(record.as_of) {
             return;
         }
 
@@ -358,8 +389,10 @@ impl ChatCore {
             cmid: record.cmid.into(),
             content: record.content,
             options: Some(record.options),
+            seen: Some(record.seen),
         };
-        self.start(lane, Request::Send(send), Purpose::Send(cmid));
+        let frame = pb::ClientFrame { as_of: record.as_of, ..frame_of(Request::Send(send)) };
+        self.start_frame(lane, frame, Purpose::Send(cmid));
     }
 
     fn start_upload(&mut self, cmid: Cmid, position: u64) {
@@ -418,21 +451,17 @@ const fn is_reply(record: &OutgoingRecord) -> bool {
     record.options.thread.is_some() || record.options.reply_to.is_some()
 }
 
+/// The newest message that a message names by its sequence number.
+pub(crate) fn newest_named(options: &pb::Options) -> Option<u64> {
+    options.thread.max(options.reply_to)
+}
+
 fn history_reset() -> pb::Error {
-    pb::Error {
-        name: "HistoryReset".to_owned(),
-        message: "the history was fetched anew, so this may now reply to another message; \
-                  send it again to confirm it"
-            .to_owned(),
-        ..pb::Error::default()
-    }
+    let cause = "the history was fetched anew, so this may now reply to another message; \
+                 send it again to confirm it";
+    own_failure("HistoryReset", cause)
 }
 
 fn too_old() -> pb::Error {
-    pb::Error {
-        name: "TooOld".to_owned(),
-        message: "the message waited for more than six days; send it again to confirm it"
-            .to_owned(),
-        ..pb::Error::default()
-    }
+    own_failure("TooOld", "the message waited for more than six days; send it again to confirm it")
 }

@@ -46,9 +46,9 @@ pub enum Output {
         /// Its message.
         cmid: Cmid,
     },
-    /// Hand this to the caller of `request`.
+    /// Hand this to the caller of `request` or `change`.
     Response {
-        /// What `request` returned.
+        /// What that call returned.
         id: RequestId,
         /// Never the body `Error`.
         result: Box<Result<pb::server_frame::Body, Error>>,
@@ -76,6 +76,8 @@ pub enum Topic {
     Groups,
     /// Scheduled messages.
     Scheduled,
+    /// The changes that wait.
+    Changes,
     /// `ChatCore::presence`.
     Presence,
     /// `ChatCore::typing` of a conversation.

@@ -12,12 +12,20 @@ use crate::{
 impl ChatCore {
     pub(crate) fn on_push(&mut self, push: Push) {
         match push {
-            Push::Message(pb::MessagePush { conversation, message: Some(message) }) => {
-                self.on_message(&conversation, message);
+            Push::Message(pb::MessagePush {
+                conversation,
+                message: Some(message),
+                sender_read,
+            }) => {
+                let sender_read =
+                    sender_read.or_else(|| self.link.has_level_5().then_some(message.seq));
+                self.on_message(&conversation, message, sender_read);
             }
             // It lacks the user's own reactions, and may be of a message that the user has hidden.
             // So it is taken as the hint that groups get.
-            Push::MessageChanged(pb::MessagePush { conversation, message: Some(message) }) => {
+            Push::MessageChanged(pb::MessagePush {
+                conversation, message: Some(message), ..
+            }) => {
                 self.on_hint(&conversation, message.seq, true);
             }
             Push::Hint(hint) => self.on_hint(&hint.conversation, hint.head, hint.changed),
@@ -49,9 +57,9 @@ impl ChatCore {
         }
     }
 
-    fn on_message(&mut self, id: &str, message: pb::Message) {
+    fn on_message(&mut self, id: &str, message: pb::Message, sender_read: Option<u64>) {
         self.on_typing(id, &message.sender, false);
-        let needs_server = self.needs_server_to_count(id, &message);
+        let needs_server = self.needs_server_to_count(id, &message, sender_read);
         if let Some(root) = thread_of(&message) {
             self.threads.invalidate(&ThreadId { conversation: id.to_owned(), root });
         }
@@ -83,7 +91,7 @@ impl ChatCore {
             self.conversations.mark_stale(id);
         }
 
-        self.update(id, Update::Message(Box::new(message.clone())));
+        self.update(id, Update::Message { message: Box::new(message.clone()), sender_read });
         // Without a snapshot, the push may be older than the sync, which has then passed its
         // hiding.
         if !is_local {
@@ -94,7 +102,12 @@ impl ChatCore {
     }
 
     /// Whether the effect of a message on counts and cursors depends on what the client lacks.
-    fn needs_server_to_count(&self, id: &str, message: &pb::Message) -> bool {
+    fn needs_server_to_count(
+        &self,
+        id: &str,
+        message: &pb::Message,
+        sender_read: Option<u64>,
+    ) -> bool {
         // Whether the user follows the thread, or has blocked who mentions the user.
         let mentions_user =
             |options: &pb::Options| options.mention_all || options.mentions.contains(&self.user);
@@ -102,12 +115,17 @@ impl ChatCore {
             return true;
         }
 
-        // Whether it was scheduled, which does not count as reading.
+        // What is left unread, or on an older server whether it was scheduled, which reads nothing.
         if message.sender == self.user {
-            return self.outbox.find(&message.cmid).is_none();
+            let is_from_elsewhere = || self.outbox.find(&message.cmid).is_none();
+            return sender_read.map_or_else(is_from_elsewhere, |read| read < message.seq);
         }
 
         let Some(record) = self.conversations.get(id) else { return true };
+        if sender_read.is_some() {
+            return false;
+        }
+
         let skips_unread = ids::group_of(id).is_none() && record.state.peer_read + 1 < message.seq;
         skips_unread || (may_count(message) && !record.counts_unread)
     }
@@ -141,11 +159,15 @@ impl ChatCore {
     }
 
     fn on_receipt(&mut self, receipt: &pb::Receipt) {
-        let pb::Receipt { conversation, user, read, delivered } = receipt;
+        let pb::Receipt { conversation, user, read, delivered, thread, .. } = receipt;
         if *user == self.user {
             self.update(conversation, Update::OwnCursors { read: *read, delivered: *delivered });
         } else if ids::group_of(conversation).is_none() {
             self.update(conversation, Update::PeerCursors { read: *read, delivered: *delivered });
+            if *thread > 0 {
+                let conversation = conversation.clone();
+                self.threads.invalidate(&ThreadId { conversation, root: *thread });
+            }
         }
     }
 }

@@ -28,7 +28,13 @@ impl SeqRanges {
     /// Whether `seq` is in a range.
     #[must_use]
     pub fn contains(&self, seq: u64) -> bool {
-        self.ranges.iter().any(|range| (range.low..=range.high).contains(&seq))
+        self.range_of(seq).is_some()
+    }
+
+    /// The range that `seq` is in.
+    #[must_use]
+    pub fn range_of(&self, seq: u64) -> Option<SeqRange> {
+        self.ranges.iter().copied().find(|range| (range.low..=range.high).contains(&seq))
     }
 
     /// Adds `low..=high`, which may be empty.

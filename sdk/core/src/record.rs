@@ -2,8 +2,8 @@
 //! fields.
 //!
 //! A store has two parts. The *cache* can be fetched again, and may be dropped as a whole at any
-//! time while no core runs. The *outbox* ([`OutgoingRecord`], [`UnsyncedRecord`]) exists nowhere
-//! else.
+//! time while no core runs. The *outbox* ([`OutgoingRecord`], [`ChangeRecord`],
+//! [`UnsyncedRecord`]) exists nowhere else.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +20,8 @@ pub struct Stored {
     pub outgoing: Vec<OutgoingRecord>,
     /// In any order.
     pub unsynced: Vec<UnsyncedRecord>,
+    /// In any order.
+    pub changes: Vec<ChangeRecord>,
 }
 
 /// One change of a store. A commit applies its writes in order, and all or none of them.
@@ -60,6 +62,13 @@ pub enum Write {
     },
     /// Adds or replaces a thread. It has no `message`: the root is among the messages.
     Thread(Box<pb::Thread>),
+    /// Removes a thread that has no replies in sight any more.
+    RemoveThread {
+        /// Its conversation.
+        conversation: String,
+        /// Its root.
+        root: u64,
+    },
     /// Sets `unread` of a stored thread to 0.
     ReadThread {
         /// Its conversation.
@@ -102,13 +111,24 @@ pub enum Write {
     RemoveOutgoing(Box<OutgoingRecord>),
     /// Adds or replaces the unsynced changes of a conversation. An empty record removes them.
     Unsynced(Box<UnsyncedRecord>),
+    /// Adds or replaces a waiting change, by its key.
+    Change(Box<ChangeRecord>),
+    /// Removes a waiting change.
+    RemoveChange(Box<ChangeRecord>),
 }
 
 impl Write {
     /// Whether it changes the outbox, so that its commit must outlast a power failure.
     #[must_use]
     pub const fn is_for_outbox(&self) -> bool {
-        matches!(self, Self::Outgoing(_) | Self::RemoveOutgoing(_) | Self::Unsynced(_))
+        matches!(
+            self,
+            Self::Outgoing(_)
+                | Self::RemoveOutgoing(_)
+                | Self::Unsynced(_)
+                | Self::Change(_)
+                | Self::RemoveChange(_)
+        )
     }
 
     /// The views that it may change.
@@ -124,6 +144,7 @@ impl Write {
             Self::Messages { conversation, .. }
             | Self::RemoveMessagesBefore { conversation, .. }
             | Self::HideMessage { conversation, .. }
+            | Self::RemoveThread { conversation, .. }
             | Self::ReadThread { conversation, .. } => vec![messages_of(conversation)],
             Self::Thread(thread) => vec![messages_of(&thread.conversation)],
             Self::Group(_) => vec![Topic::Groups],
@@ -136,6 +157,12 @@ impl Write {
                 vec![messages_of(&record.conversation)]
             }
             Self::Unsynced(_) => Vec::new(),
+            Self::Change(record) | Self::RemoveChange(record) => match record.scheduled_cmid() {
+                Some(_) => vec![Topic::Changes, Topic::Scheduled],
+                None => {
+                    vec![Topic::Changes, Topic::Conversations, messages_of(&record.conversation)]
+                }
+            },
         }
     }
 }
@@ -180,6 +207,18 @@ pub struct ConversationRecord {
     /// By a thread's root, the sequence number up to which all its replies are stored.
     #[prost(btree_map = "uint64, uint64", tag = "7")]
     pub threads_covered: BTreeMap<u64, u64>,
+    /// The sequence number up to which the application has got its new messages. `None`: it has
+    /// not asked for them.
+    #[prost(uint64, optional, tag = "8")]
+    pub handed_over: Option<u64>,
+}
+
+impl ConversationRecord {
+    /// The sequence number nearest to `seq` that the user can see, as far as is known.
+    #[must_use]
+    pub fn nearest_visible(&self, seq: u64) -> u64 {
+        seq.min(self.state.head).max(self.state.first_visible).max(1)
+    }
 }
 
 /// A message that the user has sent, until it is in its place in the history.
@@ -209,6 +248,13 @@ pub struct OutgoingRecord {
     /// `None` while it waits or is in flight.
     #[prost(oneof = "SendOutcome", tags = "8, 9")]
     pub outcome: Option<SendOutcome>,
+    /// The newest message that the device held when this one was written; for a reply, in its
+    /// thread.
+    #[prost(uint64, tag = "10")]
+    pub seen: u64,
+    /// A time of the server at which all messages existed that this one names; 0 if none is known.
+    #[prost(uint64, tag = "11")]
+    pub as_of: u64,
 }
 
 /// What became of a send.
@@ -220,6 +266,37 @@ pub enum SendOutcome {
     Stored(u64),
     /// It waits for the user to send it again or to discard it.
     #[prost(message, tag = "9")]
+    Failed(pb::Error),
+}
+
+/// An edit, a recall, a reaction, a pin or a schedule, until the cache has it.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct ChangeRecord {
+    /// Its conversation; empty for the cancellation of a scheduled message.
+    #[prost(string, tag = "1")]
+    pub conversation: String,
+    /// Its place among the changes, ascending.
+    #[prost(uint64, tag = "2")]
+    pub position: u64,
+    /// When the user made it, in Unix milliseconds by the device's clock.
+    #[prost(uint64, tag = "3")]
+    pub created_at: u64,
+    /// The request, with its `key` and `as_of`.
+    #[prost(message, required, tag = "4")]
+    pub request: pb::ClientFrame,
+    /// `None` while it waits or is in flight.
+    #[prost(oneof = "ChangeOutcome", tags = "5, 6")]
+    pub outcome: Option<ChangeOutcome>,
+}
+
+/// What became of a change.
+#[derive(Clone, PartialEq, prost::Oneof)]
+pub enum ChangeOutcome {
+    /// The server has it from this revision of the conversation on. A schedule has 0.
+    #[prost(uint64, tag = "5")]
+    Accepted(u64),
+    /// It is a schedule that waits for the user to cancel it.
+    #[prost(message, tag = "6")]
     Failed(pb::Error),
 }
 
@@ -252,6 +329,12 @@ pub struct UnsyncedRecord {
     /// The settings that changed.
     #[prost(message, optional, tag = "4")]
     pub settings: Option<pb::ConversationSet>,
+    /// A time of the server at which all messages existed that were read; 0 if none is known.
+    #[prost(uint64, tag = "5")]
+    pub as_of: u64,
+    /// The idempotency key of `settings`, which is new with each change of them.
+    #[prost(bytes = "vec", tag = "6")]
+    pub settings_key: Vec<u8>,
 }
 
 impl UnsyncedRecord {
@@ -260,4 +343,21 @@ impl UnsyncedRecord {
     pub fn is_empty(&self) -> bool {
         self.read.is_none() && self.thread_reads.is_empty() && self.settings.is_none()
     }
+}
+
+/// A message as it may be kept. Of one that is gone, only what places it in its conversation and
+/// its thread is left, whatever else a server has sent or a later schema adds.
+#[must_use]
+pub fn stripped_if_gone(message: pb::Message) -> pb::Message {
+    if message.gone.is_none() {
+        return message;
+    }
+
+    let pb::Message { seq, at, sender, cmid, gone, revision, thread, options, .. } = message;
+    let options = options.map(|options| pb::Options {
+        thread: options.thread,
+        no_unread: options.no_unread,
+        ..pb::Options::default()
+    });
+    pb::Message { seq, at, sender, cmid, gone, revision, thread, options, ..Default::default() }
 }

@@ -1,19 +1,20 @@
 //! The application's own requests. They are not stored: each waits for the connection for a while,
-//! and is repeated where that is safe.
+//! and is repeated where its key or its kind makes that safe.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
     ChatCore, Error, Now, Output, RequestId,
     dispatch::{Lane, Purpose, RequestError, RequestResult},
-    link::{RateClass, Urgency},
+    ids::Cmid,
+    link::{RateClass, Urgency, frame_of},
     model::Connection,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
 
 const WAITING_MAX: usize = 512;
 /// A request is not sent, or sent again, after this long.
-const DEADLINE: Duration = Duration::from_secs(30);
+pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
 /// The requests that are not in flight, in the order of their calls.
 #[derive(Debug, Default)]
@@ -25,21 +26,45 @@ pub(crate) struct RequestQueue {
 #[derive(Debug)]
 pub(crate) struct AppRequest {
     id: RequestId,
+    key: Cmid,
+    as_of: u64,
     body: Request,
     deadline: Duration,
     /// Whether an earlier attempt may have had its effect.
     is_in_doubt: bool,
 }
 
+impl RequestQueue {
+    pub(crate) const fn new_id(&mut self) -> RequestId {
+        self.last_id += 1;
+        RequestId(self.last_id)
+    }
+}
+
 impl ChatCore {
-    /// Sends any request of the schema. [`Output::Response`] has its result. The views follow by
-    /// the server's pushes, so they may show the effect a little later.
+    /// Sends any request of the schema under a new `key`. [`Output::Response`] has its result. The
+    /// views follow by the server's pushes, so they may show the effect a little later.
     ///
     /// # Errors
     /// [`Error::Invalid`] for a frame that belongs to the connection, and [`Error::Full`].
-    pub fn request(&mut self, now: Now, mut body: Request) -> Result<RequestId, Error> {
+    pub fn request(&mut self, now: Now, key: Cmid, body: Request) -> Result<RequestId, Error> {
+        self.request_as_of(now, key, 0, body)
+    }
+
+    /// [`Self::request`] with the `as_of` of its frame.
+    ///
+    /// # Errors
+    /// Those of [`Self::request`].
+    pub fn request_as_of(
+        &mut self,
+        now: Now,
+        key: Cmid,
+        as_of: u64,
+        mut body: Request,
+    ) -> Result<RequestId, Error> {
         self.timer.now = now;
         declare_presence(&mut body);
+        fill_key(&mut body, key);
         if let Request::Connect(_) | Request::Batch(_) | Request::Ack(_) | Request::Renew(_) = body
         {
             return Err(Error::invalid("request", "the client sends this frame by itself"));
@@ -48,10 +73,10 @@ impl ChatCore {
             return Err(Error::full("the queue of requests", WAITING_MAX));
         }
 
-        self.requests.last_id += 1;
-        let id = RequestId(self.requests.last_id);
+        let id = self.requests.new_id();
         let deadline = self.timer.after(DEADLINE);
-        self.requests.waiting.insert(id, AppRequest { id, body, deadline, is_in_doubt: false });
+        let request = AppRequest { id, key, as_of, body, deadline, is_in_doubt: false };
+        self.requests.waiting.insert(id, request);
         Ok(id)
     }
 
@@ -73,17 +98,19 @@ impl ChatCore {
     }
 
     pub(crate) fn on_app_response(&mut self, mut request: AppRequest, result: RequestResult) {
+        let is_keyed = self.link.has_level_5() && !is_live(&request.body);
         match result {
             Ok(response) => {
                 // The user waits to see its effect.
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.respond(request.id, Ok(response));
             }
-            // A repetition may be refused just because the first attempt had its effect.
+            // Without a key, a repetition may be refused just because the first had its effect.
             Err(RequestError::Refused(error)) => {
+                request.is_in_doubt &= !is_keyed;
                 self.give_up(&request, Error::Refused { failure: error.into() });
             }
-            Err(RequestError::Unknown) if !is_repeatable(&request.body) => {
+            Err(RequestError::Unknown) if !is_keyed && !is_repeatable(&request.body) => {
                 self.respond(request.id, Err(Error::OutcomeUnknown));
             }
             Err(error @ (RequestError::Deferred | RequestError::Unknown)) => {
@@ -110,7 +137,12 @@ impl ChatCore {
             self.link.tell(&self.timer, request.body, &mut self.out);
             self.respond(request.id, Ok(Response::Done(pb::Done {})));
         } else {
-            self.start(Lane::App(request.id.0), request.body.clone(), Purpose::App(request));
+            let frame = pb::ClientFrame {
+                key: request.key.to_vec().into(),
+                as_of: request.as_of,
+                ..frame_of(request.body.clone())
+            };
+            self.start_frame(Lane::App(request.id.0), frame, Purpose::App(request));
         }
     }
 
@@ -119,7 +151,7 @@ impl ChatCore {
         self.respond(request.id, Err(error));
     }
 
-    fn respond(&mut self, id: RequestId, result: Result<Response, Error>) {
+    pub(crate) fn respond(&mut self, id: RequestId, result: Result<Response, Error>) {
         self.out.push(Output::Response { id, result: Box::new(result) });
     }
 }
@@ -134,13 +166,27 @@ const fn declare_presence(request: &mut Request) {
     }
 }
 
+/// Older servers know only the keys inside these requests.
+fn fill_key(request: &mut Request, key: Cmid) {
+    if let Request::GroupCreate(pb::GroupCreate { key: own, .. })
+    | Request::GroupCount(pb::GroupCount { key: own, .. }) = request
+        && own.is_empty()
+    {
+        *own = key.to_vec().into();
+    }
+}
+
+/// Whether a request goes to a live chat, which remembers no keys.
+const fn is_live(request: &Request) -> bool {
+    matches!(request, Request::LiveSend(_))
+}
+
 /// Whether a request does no harm if it has its effect twice.
 const fn is_repeatable(request: &Request) -> bool {
     match request {
-        Request::LiveSend(_) => false,
-        Request::FriendGroupSet(set) => set.number != 0,
-        Request::GroupCreate(pb::GroupCreate { key, .. })
-        | Request::GroupCount(pb::GroupCount { key, .. }) => !key.is_empty(),
-        _ => true,
+        // It would also hide or clear what came between the attempts.
+        Request::ConversationHide(_) => false,
+        Request::FriendGroupSet(set) => set.number != 0 || set.existing,
+        _ => !is_live(request),
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     dispatch::{Lane, Purpose, RequestError, RequestResult},
     error::code,
     ids,
-    link::{RateClass, Urgency},
+    link::{RateClass, Urgency, frame_of},
     pb,
     pb::{change::Value, client_frame::Body as Request, server_frame::Body as Response},
     record::{ProgressRecord, Write},
@@ -57,8 +57,12 @@ impl SyncState {
         self.has_synced && self.progress.lists.is_empty()
     }
 
+    pub(crate) fn request_scheduled(&mut self) {
+        self.add_list(Request::ScheduledList(pb::ScheduledList {}));
+    }
+
     fn add_list(&mut self, request: Request) {
-        let frame = pb::ClientFrame { rid: 0, body: Some(request) };
+        let frame = frame_of(request);
         if !self.progress.lists.contains(&frame) {
             self.progress.lists.push(frame);
         }
@@ -175,6 +179,9 @@ impl ChatCore {
             return false;
         }
 
+        if let Request::ScheduledList(_) = request {
+            self.changes.on_listing_scheduled();
+        }
         self.start(Lane::State, request.clone(), Purpose::List(request));
         true
     }
@@ -205,7 +212,8 @@ impl ChatCore {
         let fetched = self.conversations.iter().filter(|record| !record.is_local);
         for id in fetched.map(|record| record.state.id.clone()).collect::<Vec<_>>() {
             self.fail_replies(&id);
-            self.drop_read_marks(&id);
+            self.fail_unguarded_changes(&id);
+            self.detach_read_marks(&id);
         }
 
         self.conversations.clear();
@@ -251,9 +259,7 @@ impl ChatCore {
             (pb::Entity::Thread, _) => {
                 self.threads.invalidate(&ThreadId { conversation: id, root: seq });
             }
-            (pb::Entity::Scheduled, _) => {
-                self.sync.add_list(Request::ScheduledList(pb::ScheduledList {}));
-            }
+            (pb::Entity::Scheduled, _) => self.sync.request_scheduled(),
             (pb::Entity::Profile, Some(Value::Profile(profile))) => {
                 self.store_profile(pb::Profile { user: self.user.clone(), ..profile });
             }
@@ -313,7 +319,10 @@ impl ChatCore {
             Response::Profiles(page) => {
                 page.profiles.into_iter().for_each(|profile| self.store_profile(profile));
             }
-            Response::ScheduledMessages(list) => self.out.write(Write::Scheduled(list.messages)),
+            Response::ScheduledMessages(list) => {
+                self.out.write(Write::Scheduled(list.messages));
+                self.on_scheduled_listed();
+            }
             Response::Unread(unread) => self.sync.progress.unread = Some(unread),
             _ => {}
         }

@@ -98,8 +98,10 @@ impl ChatCore {
     pub(crate) fn on_thread_state(&mut self, id: &ThreadId, revision: u64, result: RequestResult) {
         match result {
             Ok(Response::Thread(thread)) => self.store_thread(thread, revision),
-            // It has no replies yet. The first one invalidates it.
+            // It has no replies in sight. The next one invalidates it.
             Err(error) if error.is_final() => {
+                let ThreadId { conversation, root } = id.clone();
+                self.out.write(Write::RemoveThread { conversation, root });
                 self.dispatcher.end_pause(&Lane::Threads(id.conversation.clone()));
             }
             Ok(_) | Err(_) => self.threads.invalidate(id),
@@ -213,6 +215,8 @@ impl ChatCore {
         self.store_messages(&id, thread.message.take().into_iter().collect(), revision);
         if thread.summary.is_some() {
             self.out.write(Write::Thread(Box::new(thread)));
+        } else {
+            self.out.write(Write::RemoveThread { conversation: id, root: thread.root });
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 pub struct Now {
     /// A clock that never goes back, from any origin. All timers use it.
     pub uptime: Duration,
-    /// The device's clock, in Unix milliseconds. It only dates the outbox.
+    /// The device's clock, in Unix milliseconds. It dates the outbox, and may be wrong.
     pub unix_ms: u64,
 }
 

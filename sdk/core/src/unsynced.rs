@@ -1,13 +1,17 @@
 //! Read marks and settings of conversations. They show at once, are kept while the client is
 //! offline, and several changes go to the server as one.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use crate::{
     ChatCore, Error, ThreadId,
     conversations::Update,
     dispatch::{Lane, Purpose, RequestError, RequestResult},
-    link::{RateClass, Urgency},
+    ids::Cmid,
+    link::{RateClass, Urgency, frame_of},
     model::{Event, Mute, SettingsChange},
     pb,
     pb::client_frame::Body as Request,
@@ -24,12 +28,14 @@ const FOLDERS_MAX: usize = 5;
 #[derive(Debug)]
 pub(crate) struct UnsyncedChanges {
     records: BTreeMap<String, UnsyncedRecord>,
+    /// The conversations whose settings no earlier attempt can have brought to the server.
+    new_settings: BTreeSet<String>,
 }
 
 impl UnsyncedChanges {
     pub(crate) fn new(records: Vec<UnsyncedRecord>) -> Self {
         let records = records.into_iter().map(|record| (record.conversation.clone(), record));
-        Self { records: records.collect() }
+        Self { records: records.collect(), new_settings: BTreeSet::new() }
     }
 
     /// What to apply to a snapshot.
@@ -55,7 +61,7 @@ impl ChatCore {
         let seq = seq.unwrap_or(u64::MAX).min(known.state.head);
 
         if seq > known.state.read {
-            self.edit_unsynced(conversation, |record| record.read = Some(seq));
+            self.add_read_mark(conversation, |record| record.read = Some(seq));
             self.update_locally(conversation, &Update::read(seq));
         }
     }
@@ -73,7 +79,7 @@ impl ChatCore {
         let head = known.state.head;
         let seq = seq.unwrap_or(u64::MAX).min(head);
 
-        self.edit_unsynced(&conversation, |record| {
+        self.add_read_mark(&conversation, |record| {
             let read = record.thread_reads.entry(root).or_default();
             *read = seq.max(*read);
         });
@@ -88,13 +94,14 @@ impl ChatCore {
         self.out.write(Write::ReadThread { conversation, root });
     }
 
-    /// Changes the user's settings of a conversation. Those of a private conversation that has not
-    /// begun, such as its draft, wait for its first message.
+    /// Changes the user's settings of a conversation, under a new `key`. Those of a private
+    /// conversation that has not begun, such as its draft, wait for its first message.
     ///
     /// # Errors
     /// [`Error::Invalid`] for the conversation's id, or a value beyond its limit.
     pub fn change_settings(
         &mut self,
+        key: Cmid,
         conversation: &str,
         change: SettingsChange,
     ) -> Result<(), Error> {
@@ -122,7 +129,11 @@ impl ChatCore {
             self.conversations.mark_stale(conversation);
         }
         self.update_locally(conversation, &Update::Settings(settings.clone()));
-        self.edit_unsynced(conversation, |record| record.settings = Some(settings));
+        self.unsynced.new_settings.insert(conversation.to_owned());
+        self.edit_unsynced(conversation, |record| {
+            record.settings = Some(settings);
+            record.settings_key = key.to_vec();
+        });
         Ok(())
     }
 
@@ -141,7 +152,27 @@ impl ChatCore {
         self.edit_unsynced(conversation, |record| record.settings = settings);
     }
 
-    pub(crate) fn drop_read_marks(&mut self, conversation: &str) {
+    /// The cache goes whose numbers the read marks name. They stay if the server can check them.
+    pub(crate) fn detach_read_marks(&mut self, conversation: &str) {
+        let record = self.unsynced.records.get(conversation);
+        if let Some(record) = record.filter(|record| self.link.checks_as_of(record.as_of)).cloned()
+        {
+            read_marks(&record).for_each(|read| self.keep_read_mark(read, record.as_of));
+        }
+        self.drop_read_marks(conversation);
+    }
+
+    fn add_read_mark(&mut self, conversation: &str, add: impl FnOnce(&mut UnsyncedRecord)) {
+        let mut marked = self.unsynced.records.get(conversation).cloned().unwrap_or_default();
+        add(&mut marked);
+
+        let named = read_marks(&marked).map(|read| read.seq.max(read.thread.unwrap_or(0)));
+        marked.as_of = self.conversations.time_of(conversation, named.max().unwrap_or(0));
+        conversation.clone_into(&mut marked.conversation);
+        self.edit_unsynced(conversation, |record| *record = marked);
+    }
+
+    fn drop_read_marks(&mut self, conversation: &str) {
         self.edit_unsynced(conversation, |record| {
             record.read = None;
             record.thread_reads.clear();
@@ -161,8 +192,9 @@ impl ChatCore {
             }
 
             match self.unsynced.records.get(&id).and_then(next_request) {
-                Some((Request::Read(_), _)) if !self.sync.has_confirmed_seqs() => {}
-                Some((request, purpose)) => self.start(lane, request, purpose),
+                // The cursor that the cache shows must be the one that the server gets.
+                Some((_, Purpose::Read(_))) if !self.sync.has_confirmed_seqs() => {}
+                Some((frame, purpose)) => self.start_frame(lane, frame, purpose),
                 None => {}
             }
         }
@@ -189,10 +221,12 @@ impl ChatCore {
 
     pub(crate) fn on_settings_stored(&mut self, sent: pb::ConversationSet, result: RequestResult) {
         let id = sent.conversation.clone();
+        let may_be_repeated = !self.unsynced.new_settings.remove(&id);
         match result {
             Ok(_) => {
-                // A snapshot in flight may or may not have it, or have another device's later one.
-                if self.dispatcher.is_busy(&Lane::State) {
+                // A snapshot in flight may or may not have it. Another device may have changed it
+                // since that snapshot, or since an earlier attempt.
+                if self.dispatcher.is_busy(&Lane::State) || may_be_repeated {
                     self.conversations.mark_stale(&id);
                 }
                 self.remember_update(&id, Update::Settings(sent.clone()));
@@ -239,13 +273,22 @@ impl ChatCore {
 }
 
 /// Read marks go first, since they stop notifications.
-fn next_request(record: &UnsyncedRecord) -> Option<(Request, Purpose)> {
-    let of_thread = record.thread_reads.first_key_value().map(|(root, seq)| (*seq, Some(*root)));
-    if let Some((seq, thread)) = record.read.map(|seq| (seq, None)).or(of_thread) {
-        let read = pb::Read { conversation: record.conversation.clone(), seq, thread };
-        return Some((Request::Read(read.clone()), Purpose::Read(read)));
+fn next_request(record: &UnsyncedRecord) -> Option<(pb::ClientFrame, Purpose)> {
+    if let Some(read) = read_marks(record).next() {
+        let frame =
+            pb::ClientFrame { as_of: record.as_of, ..frame_of(Request::Read(read.clone())) };
+        return Some((frame, Purpose::Read(read)));
     }
 
     let settings = record.settings.clone()?;
-    Some((Request::ConversationSet(settings.clone()), Purpose::Settings(settings)))
+    let key = record.settings_key.clone().into();
+    let frame = pb::ClientFrame { key, ..frame_of(Request::ConversationSet(settings.clone())) };
+    Some((frame, Purpose::Settings(settings)))
+}
+
+/// That of the conversation, and then those of its threads.
+fn read_marks(record: &UnsyncedRecord) -> impl Iterator<Item = pb::Read> {
+    let of_threads = record.thread_reads.iter().map(|(root, seq)| (*seq, Some(*root)));
+    let marks = record.read.map(|seq| (seq, None)).into_iter().chain(of_threads);
+    marks.map(|(seq, thread)| pb::Read { conversation: record.conversation.clone(), seq, thread })
 }

@@ -6,8 +6,8 @@ use crate::{
     login::Login,
     views::{
         ContactsView, ConversationView, ConversationsView, EventStream, GroupView, LiveChatView,
-        PresenceView, ProfileView, ScheduledView, StatusView, ThreadsView, TimelineView,
-        TypingView, UnreadView,
+        MessageStream, PresenceView, ProfileView, ScheduledView, StatusView, ThreadsView,
+        TimelineView, TypingView, UnreadView, WaitingChangesView,
     },
 };
 
@@ -72,7 +72,7 @@ impl NativeClient {
     }
 
     /// Why the last attempt to get a token, to connect, to upload or to open the store failed, in
-    /// English. It is cleared when a socket opens.
+    /// English. It is cleared when the client is online.
     fn last_failure(&self) -> Option<String> {
         self.0.last_failure().map(|error| error.to_string())
     }
@@ -123,6 +123,11 @@ impl NativeClient {
         EventStream(self.0.events())
     }
 
+    /// Takes each message of other users once, also those that came while the client was closed.
+    async fn watch_new_messages(&self) -> Result<MessageStream, ChatError> {
+        self.0.new_messages().await.map(MessageStream)
+    }
+
     /// Observes the connection.
     async fn watch_status(&self) -> Result<StatusView, ChatError> {
         self.0.status().await.map(StatusView)
@@ -151,6 +156,21 @@ impl NativeClient {
         count: u32,
     ) -> Result<TimelineView, ChatError> {
         self.0.timeline(&conversation, thread, count).await.map(TimelineView)
+    }
+
+    /// Observes `count` messages up to the one with `seq`, and as many after it.
+    async fn watch_timeline_at(
+        &self,
+        conversation: String,
+        seq: u64,
+        count: u32,
+    ) -> Result<TimelineView, ChatError> {
+        self.0.timeline_at(&conversation, seq, count).await.map(TimelineView)
+    }
+
+    /// Observes the edits, recalls, reactions, pins and schedules that wait for the server.
+    async fn watch_waiting_changes(&self) -> Result<WaitingChangesView, ChatError> {
+        self.0.waiting_changes().await.map(WaitingChangesView)
     }
 
     /// Observes the first `count` threads of a conversation.

@@ -1,14 +1,15 @@
 //! The chat client as a library for Kotlin, Swift and Python, by UniFFI. It only passes calls on to
 //! `sdk-client`. `sdk-bindgen` writes each language's sources, and its doc comments are these.
 //!
-//! Codemap: `client` opens, closes and watches; `messages` and `people` have the other methods;
-//! `views`; `login` the application's callbacks; `model` the records and enums.
+//! Codemap: `client` opens, closes and watches; `messages`, `people` and `personal_data` have the
+//! other methods; `views`; `login` the application's callbacks; `model` the records and enums.
 
 mod client;
 mod login;
 mod messages;
 mod model;
 mod people;
+mod personal_data;
 mod views;
 
 use std::time::Duration;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use sdk_client::{
     Error as ChatError, SearchPage,
-    model::{Content, Message, SendOptions, SettingsChange},
+    model::{Content, EditOptions, Message, Receipts, SendOptions, SettingsChange},
 };
 
 use crate::client::NativeClient;
@@ -58,7 +58,7 @@ impl NativeClient {
         self.0.resend(&id).await
     }
 
-    /// Removes a message from the outbox.
+    /// Removes a message or a waiting change from the outbox.
     async fn discard(&self, id: String) -> Result<(), ChatError> {
         self.0.discard(&id).await
     }
@@ -80,14 +80,16 @@ impl NativeClient {
         self.0.cancel_scheduled(&id).await
     }
 
-    /// Replaces the content of a message.
+    /// Replaces the content of a message, and with `options` its mentions or data.
+    #[uniffi::method(default(options = None))]
     async fn edit(
         &self,
         conversation: String,
         seq: u64,
         content: Content,
+        options: Option<EditOptions>,
     ) -> Result<(), ChatError> {
-        self.0.edit(&conversation, seq, content).await
+        self.0.edit_with_options(&conversation, seq, content, options.unwrap_or_default()).await
     }
 
     /// Takes a message back from everybody.
@@ -116,6 +118,16 @@ impl NativeClient {
     #[uniffi::method(default(on = true))]
     async fn pin_message(&self, conversation: String, seq: u64, on: bool) -> Result<(), ChatError> {
         self.0.pin_message(&conversation, seq, on).await
+    }
+
+    /// The sequence numbers of a conversation's pinned messages.
+    async fn pins(&self, conversation: String) -> Result<Vec<u64>, ChatError> {
+        self.0.pins(&conversation).await
+    }
+
+    /// Who has read and received a message.
+    async fn receipts(&self, conversation: String, seq: u64) -> Result<Receipts, ChatError> {
+        self.0.receipts(&conversation, seq).await
     }
 
     /// Follows the thread of the message `root`, or stops.

@@ -52,6 +52,22 @@ impl NativeClient {
         self.0.create_group(kind, &name, members).await
     }
 
+    /// Creates a channel in a community. With `members` it is private.
+    #[uniffi::method(default(members = None))]
+    async fn create_channel(
+        &self,
+        community: String,
+        name: String,
+        members: Option<Vec<String>>,
+    ) -> Result<Group, ChatError> {
+        self.0.create_channel(&community, &name, members).await
+    }
+
+    /// Returns the channels of a community that the user can see, the oldest first.
+    async fn channels(&self, community: String) -> Result<Vec<Group>, ChatError> {
+        self.0.channels(&community).await
+    }
+
     /// Changes a group.
     async fn update_group(&self, group: String, change: GroupChange) -> Result<(), ChatError> {
         self.0.update_group(&group, change).await

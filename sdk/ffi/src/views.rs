@@ -2,10 +2,10 @@
 //! layer makes them one again.
 
 use sdk_client::{
-    Error as ChatError, Events, View,
+    Error as ChatError, Events, NewMessages, View,
     model::{
-        Contacts, Conversation, ConversationList, Event, Group, LiveChat, Presence, Profile,
-        ScheduledMessage, Status, ThreadList, Timeline, Unread,
+        Contacts, Conversation, ConversationList, Event, Group, LiveChat, Message, Presence,
+        Profile, ScheduledMessage, Status, ThreadList, Timeline, Unread, WaitingChange,
     },
 };
 
@@ -33,6 +33,11 @@ macro_rules! views {
                 self.0.load_more(count).await
             }
 
+            /// Adds newer messages to a timeline that was opened at one.
+            async fn load_newer(&self, count: u32) -> Result<(), ChatError> {
+                self.0.load_newer(count).await
+            }
+
             /// Ends the observation, as releasing this object does.
             fn stop(&self) {
                 self.0.close();
@@ -50,6 +55,7 @@ views! {
     ThreadsView(ThreadList),
     ContactsView(Contacts),
     ScheduledView(Vec<ScheduledMessage>),
+    WaitingChangesView(Vec<WaitingChange>),
     ProfileView(Option<Profile>),
     GroupView(Option<Group>),
     PresenceView(Vec<Presence>),
@@ -66,5 +72,22 @@ impl EventStream {
     /// The next event. Fails with `Closed` at the end.
     async fn next(&self) -> Result<Event, ChatError> {
         self.0.next().await.ok_or(ChatError::Closed)
+    }
+}
+
+/// The messages of other users, each once.
+#[derive(uniffi::Object)]
+pub(crate) struct MessageStream(pub(crate) NewMessages);
+
+#[uniffi::export]
+impl MessageStream {
+    /// The next message. Fails with `Closed` at the end.
+    async fn next(&self) -> Result<Message, ChatError> {
+        self.0.next().await.ok_or(ChatError::Closed)
+    }
+
+    /// Ends the stream, as releasing this object does.
+    fn stop(&self) {
+        self.0.close();
     }
 }

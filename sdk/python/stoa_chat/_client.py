@@ -27,6 +27,7 @@ class _NativeView(Protocol[Value]):
     def current(self) -> Value: ...
     async def next(self) -> Value: ...
     async def load_more(self, count: int) -> None: ...
+    async def load_newer(self, count: int) -> None: ...
     def stop(self) -> None: ...
 
 
@@ -88,6 +89,10 @@ class View(Generic[Value]):
     async def load_more(self, count: int = PAGE) -> None:
         """Makes a list of conversations, messages or threads longer."""
         await self._opened().load_more(count)
+
+    async def load_newer(self, count: int = PAGE) -> None:
+        """Adds newer messages to a timeline that was opened at one."""
+        await self._opened().load_newer(count)
 
     def _opened(self) -> _NativeView[Value]:
         if self._view is None:
@@ -170,6 +175,15 @@ class ChatClient(native.NativeClient):
         """What happens from this call on, such as a message that arrives."""
         return _until_closed(self.watch_events().next)
 
+    async def new_messages(self) -> AsyncIterator[native.Message]:
+        """Each message of other users once, also those that came while the client was closed."""
+        stream = await self.watch_new_messages()
+        try:
+            async for message in _until_closed(stream.next):
+                yield message
+        finally:
+            stream.stop()
+
     def status(self) -> View[native.Status]:
         """The connection, and whether the lists have caught up."""
         return View(self.watch_status)
@@ -189,6 +203,14 @@ class ChatClient(native.NativeClient):
     def timeline(self, conversation: str, thread: int | None = None, count: int = PAGE) -> View[native.Timeline]:
         """The newest messages of a conversation, or of one of its threads."""
         return View(lambda: self.watch_timeline(conversation, thread, count))
+
+    def timeline_at(self, conversation: str, seq: int, count: int = PAGE) -> View[native.Timeline]:
+        """The messages around one, such as a search hit, a quote or a pin. Those of a reply are its thread's."""
+        return View(lambda: self.watch_timeline_at(conversation, seq, count))
+
+    def waiting_changes(self) -> View[list[native.WaitingChange]]:
+        """The edits, recalls, reactions, pins and schedules that wait for the server."""
+        return View(self.watch_waiting_changes)
 
     def threads(self, conversation: str, count: int = PAGE) -> View[native.ThreadList]:
         """The threads of a conversation."""

@@ -1,4 +1,4 @@
--- Makes an empty cache. Any change here needs a new CACHE_VERSION.
+-- Makes an empty cache. Any change here needs a new CACHE_VERSION, and a step in upgrade.rs.
 -- `record` is protobuf, and the other columns repeat what queries need of it.
 DROP TABLE IF EXISTS singletons;
 CREATE TABLE singletons (name TEXT PRIMARY KEY, record BLOB NOT NULL);
@@ -15,10 +15,12 @@ CREATE TABLE conversations (
     first_visible INTEGER NOT NULL,
     last_expires_at INTEGER,
     last_file TEXT,
-    record BLOB NOT NULL
+    record BLOB NOT NULL,
+    thread_unread INTEGER NOT NULL DEFAULT 0
 );
 CREATE INDEX conversations_in_order ON conversations (pinned DESC, active_at DESC, id DESC) WHERE listed;
 CREATE INDEX conversations_unread ON conversations (unread, muted_until) WHERE listed AND unread > 0;
+CREATE INDEX conversations_thread_unread ON conversations (thread_unread) WHERE listed AND thread_unread > 0;
 CREATE INDEX conversations_expiring ON conversations (last_expires_at) WHERE last_expires_at NOTNULL;
 
 DROP TABLE IF EXISTS messages;

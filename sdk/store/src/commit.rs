@@ -7,14 +7,17 @@ use rusqlite::params;
 use sdk_core::{
     SeqRanges, ids,
     model::Content,
-    pb,
-    record::{ConversationRecord, OutgoingRecord, SendOutcome, UnsyncedRecord, Write},
+    pb::{self, client_frame::Body as Request},
+    record::{
+        ChangeRecord, ConversationRecord, OutgoingRecord, SendOutcome, UnsyncedRecord, Write,
+        stripped_if_gone,
+    },
 };
 
 use crate::{
     Store, StoreError,
     database::CACHE_SCHEMA,
-    folding::searchable,
+    folding::search_text,
     rows::{contact, decode, int, singleton},
 };
 
@@ -100,7 +103,11 @@ impl Store {
             Write::ClearCache
             | Write::RemoveConversation { .. }
             | Write::RemoveMessagesBefore { .. }
-            | Write::HideMessage { .. } => Ok(true),
+            | Write::HideMessage { .. }
+            | Write::Scheduled(_) => Ok(true),
+            Write::RemoveChange(record) => {
+                Ok(matches!(record.request.body, Some(Request::Edit(_) | Request::Schedule(_))))
+            }
             Write::Messages { messages, .. } => {
                 Ok(messages.iter().any(|message| message.gone.is_some() || message.edits > 0))
             }
@@ -140,6 +147,11 @@ impl Store {
                 self.execute("INSERT OR IGNORE INTO hidden VALUES (?, ?)", key).map(drop)
             }
             Write::Thread(thread) => self.put_thread(thread),
+            Write::RemoveThread { conversation, root } => {
+                let key = (conversation, int(*root));
+                self.execute("DELETE FROM threads WHERE conversation = ? AND root = ?", key)
+                    .map(drop)
+            }
             Write::ReadThread { conversation, root } => match self.thread(conversation, *root)? {
                 Some(thread) => self.put_thread(&pb::Thread { unread: 0, ..thread }),
                 None => Ok(()),
@@ -171,6 +183,10 @@ impl Store {
                 self.execute("DELETE FROM outgoing WHERE cmid = ?", [&record.cmid]).map(drop)
             }
             Write::Unsynced(record) => self.put_unsynced(record),
+            Write::Change(record) => self.put_change(record),
+            Write::RemoveChange(record) => {
+                self.execute("DELETE FROM changes WHERE key = ?", [&*record.request.key]).map(drop)
+            }
         }
     }
 
@@ -187,7 +203,10 @@ impl Store {
         self.execute("REPLACE INTO singletons VALUES (?, ?)", row).map(drop)
     }
 
-    fn put_conversation(&self, record: &ConversationRecord) -> Result<(), StoreError> {
+    pub(crate) fn put_conversation(&self, record: &ConversationRecord) -> Result<(), StoreError> {
+        let mut record = record.clone();
+        record.state.last = record.state.last.take().map(stripped_if_gone);
+
         let state = &record.state;
         let row = params![
             state.id,
@@ -201,12 +220,18 @@ impl Store {
             state.last.as_ref().and_then(expires_at),
             state.last.as_ref().and_then(|last| file_id(&last.content.clone().into())),
             record.encode_to_vec(),
+            int(state.thread_unread),
         ];
-        let sql = "REPLACE INTO conversations VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+        let sql = "REPLACE INTO conversations VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
         self.execute(sql, row).map(drop)
     }
 
-    fn put_message(&self, conversation: &str, message: &pb::Message) -> Result<(), StoreError> {
+    pub(crate) fn put_message(
+        &self,
+        conversation: &str,
+        message: &pb::Message,
+    ) -> Result<(), StoreError> {
+        let message = &stripped_if_gone(message.clone());
         let content = Content::from(message.content.clone());
         let thread = message.options.as_ref().and_then(|options| options.thread);
         let is_shown = message.gone.as_ref().is_none_or(|gone| gone.how() == pb::GoneHow::Recalled);
@@ -228,7 +253,7 @@ impl Store {
             int(message.at),
             expires_at(message),
             is_shown,
-            searchable(&content.plain_text()),
+            search_text(message.content.as_ref()),
             file_id(&content),
             message.encode_to_vec(),
         ];
@@ -277,6 +302,17 @@ impl Store {
         self.execute("REPLACE INTO outgoing VALUES (?, ?, ?, ?)", row).map(drop)
     }
 
+    fn put_change(&self, record: &ChangeRecord) -> Result<(), StoreError> {
+        let row = params![
+            &*record.request.key,
+            record.conversation,
+            record.seq().map(int),
+            int(record.position),
+            record.encode_to_vec(),
+        ];
+        self.execute("REPLACE INTO changes VALUES (?, ?, ?, ?, ?)", row).map(drop)
+    }
+
     fn put_unsynced(&self, record: &UnsyncedRecord) -> Result<(), StoreError> {
         let conversation = &record.conversation;
         if record.is_empty() {
@@ -318,7 +354,5 @@ fn expires_at(message: &pb::Message) -> Option<i64> {
 /// What is left of a message after its time.
 fn expired(message: pb::Message) -> pb::Message {
     let gone = pb::Gone { how: pb::GoneHow::Expired.into(), ..pb::Gone::default() };
-    let thread = message.options.and_then(|options| options.thread);
-    let options = pb::Options { thread, ..pb::Options::default() };
-    pb::Message { content: None, gone: Some(gone), options: Some(options), ..message }
+    stripped_if_gone(pb::Message { gone: Some(gone), ..message })
 }

@@ -12,12 +12,13 @@ use sdk_core::record::{Stored, Write};
 use crate::{
     StoreError,
     rows::{decode, singleton},
+    upgrade::CACHE_VERSION_0_3,
 };
 
 pub(crate) const CACHE_SCHEMA: &str = include_str!("cache.sql");
 const OUTBOX_SCHEMA: &str = include_str!("outbox.sql");
 /// The version of `cache.sql`, kept as SQLite's `user_version`. A new file has 0.
-const CACHE_VERSION: i32 = 2;
+const CACHE_VERSION: i32 = 3;
 const STATEMENTS_CACHED: usize = 64;
 
 /// One account's chat on one device.
@@ -63,6 +64,7 @@ impl Store {
             conversations: self.records("SELECT record FROM conversations", [])?,
             outgoing: self.records("SELECT record FROM outgoing", [])?,
             unsynced: self.records("SELECT record FROM unsynced", [])?,
+            changes: self.records("SELECT record FROM changes", [])?,
         })
     }
 
@@ -74,8 +76,12 @@ impl Store {
     pub fn rebuild(self) -> Result<Self, StoreError> {
         let outgoing = self.salvage("SELECT record FROM outgoing")?.into_iter();
         let unsynced = self.salvage("SELECT record FROM unsynced")?.into_iter();
-        let outbox: Vec<Write> =
-            outgoing.map(Write::Outgoing).chain(unsynced.map(Write::Unsynced)).collect();
+        let changes = self.salvage("SELECT record FROM changes")?.into_iter();
+        let outbox: Vec<Write> = outgoing
+            .map(Write::Outgoing)
+            .chain(unsynced.map(Write::Unsynced))
+            .chain(changes.map(Write::Change))
+            .collect();
 
         let user = self.user.clone();
         let Some(path) = self.path.clone() else {
@@ -116,7 +122,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Takes the lock, and gives a new file its tables.
+    /// Takes the lock, gives a new file its tables, and upgrades an older one.
     fn prepare(&self) -> Result<(), StoreError> {
         let connection = &self.connection;
         connection.pragma_update(None, "locking_mode", "EXCLUSIVE")?;
@@ -127,6 +133,12 @@ impl Store {
         connection.pragma_update(None, "temp_store", "MEMORY")?;
         connection.pragma_update(None, "synchronous", "NORMAL")?;
 
+        self.prepare_tables()?;
+        self.renew_folding()
+    }
+
+    fn prepare_tables(&self) -> Result<(), StoreError> {
+        let connection = &self.connection;
         match connection.pragma_query_value(None, "user_version", |row| row.get(0))? {
             // A client that was killed may have left erased text in the log.
             CACHE_VERSION => self.empty_log(),
@@ -136,6 +148,14 @@ impl Store {
                 transaction.execute_batch(CACHE_SCHEMA)?;
                 transaction.pragma_update(None, "user_version", CACHE_VERSION)?;
                 Ok(transaction.commit()?)
+            }
+            CACHE_VERSION_0_3 => {
+                let transaction = connection.unchecked_transaction()?;
+                transaction.execute_batch(OUTBOX_SCHEMA)?;
+                self.upgrade_from_0_3()?;
+                transaction.pragma_update(None, "user_version", CACHE_VERSION)?;
+                transaction.commit()?;
+                self.empty_log()
             }
             other => Err(StoreError::Damaged(format!("its cache has the version {other}"))),
         }

@@ -7,7 +7,7 @@ use sdk_core::{
         ScheduledMessage, Unread,
     },
     pb,
-    record::{ConversationRecord, ProgressRecord},
+    record::{ChangeRecord, ConversationRecord, ProgressRecord},
 };
 
 use crate::{
@@ -51,13 +51,16 @@ impl Store {
         }
 
         let sql = "SELECT coalesce(sum(unread), 0), coalesce(sum(unread * (muted_until <= ?)), 0),
-                   count(*) FROM conversations WHERE listed AND unread > 0";
+                   count(*), (SELECT coalesce(sum(thread_unread), 0) FROM conversations
+                              WHERE listed AND thread_unread > 0)
+                   FROM conversations WHERE listed AND unread > 0";
         let mut statement = self.connection.prepare_cached(sql)?;
         let unread = statement.query_row([int(now_ms)], |row| {
             Ok(Unread {
                 messages: row.get::<_, i64>(0)?.unsigned_abs(),
                 badge: row.get::<_, i64>(1)?.unsigned_abs(),
                 conversations: row.get(2)?,
+                thread_unread: row.get::<_, i64>(3)?.unsigned_abs(),
             })
         });
         Ok(unread?)
@@ -105,7 +108,11 @@ impl Store {
     /// # Errors
     /// The file cannot be read.
     pub fn scheduled(&self) -> Result<Vec<ScheduledMessage>, StoreError> {
-        let list: pb::ScheduledMessages = self.singleton(singleton::SCHEDULED)?;
+        let mut list: pb::ScheduledMessages = self.singleton(singleton::SCHEDULED)?;
+        let sql = "SELECT record FROM changes WHERE seq ISNULL ORDER BY position";
+        for change in self.records::<ChangeRecord>(sql, [])? {
+            change.apply_to_scheduled(&mut list.messages);
+        }
         Ok(list.messages.into_iter().map(ScheduledMessage::from).collect())
     }
 
@@ -117,7 +124,12 @@ impl Store {
     }
 
     fn show_conversation(&self, record: ConversationRecord) -> Result<Conversation, StoreError> {
-        let mut conversation = Conversation::new(&self.user, record.state);
+        let mut state = record.state;
+        if let Some(last) = state.last.take() {
+            state.last = self.apply_changes(&state.id, last)?;
+        }
+
+        let mut conversation = Conversation::new(&self.user, state);
         self.add_details(&mut conversation.last)?;
         Ok(conversation)
     }

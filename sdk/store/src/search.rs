@@ -1,22 +1,21 @@
 //! Search in the stored messages.
 
 use rusqlite::{params_from_iter, types::Value};
-use sdk_core::model::Message;
+use sdk_core::model::{Content, Message};
+use state_folding::terms_of;
 
 use crate::{
     Store, StoreError,
-    folding::folded,
     rows::{decode, int},
 };
 
 /// The index holds trigrams, so a shorter word is found by reading the messages.
 const INDEXED_CHARS_MIN: usize = 3;
-/// Further words are not looked for. The server takes no more than 128 bytes in all.
-const WORDS_MAX: usize = 64;
 
 impl Store {
     /// The newest `count` messages that have all of `words`, whole or as parts of longer ones.
-    /// Case does not matter, and a word without accents also matches one with them.
+    /// Case does not matter, and a word without accents also matches one with them. Words between
+    /// quotation marks are a phrase.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -26,11 +25,10 @@ impl Store {
         conversation: Option<&str>,
         count: usize,
     ) -> Result<Vec<Message>, StoreError> {
-        let words = folded(words);
-        let (long, short): (Vec<&str>, Vec<&str>) = words
-            .split_whitespace()
-            .take(WORDS_MAX)
-            .partition(|word| word.chars().count() >= INDEXED_CHARS_MIN);
+        let terms = terms_of(words);
+        let is_indexed = |term: &&str| term.chars().count() >= INDEXED_CHARS_MIN;
+        let (long, short): (Vec<&str>, Vec<&str>) =
+            terms.iter().map(String::as_str).partition(is_indexed);
         if long.is_empty() && short.is_empty() {
             return Ok(Vec::new());
         }
@@ -56,7 +54,9 @@ impl Store {
         values.push(int(count).into());
 
         let found = self.rows(&sql, params_from_iter(values), |row| {
-            Ok(Message::from_history(&self.user, &row.get::<_, String>(1)?, decode(row)?))
+            let message = self.show_message(&row.get::<_, String>(1)?, decode(row)?)?;
+            // The index has its words for as long as its recall waits.
+            Ok(message.filter(|message| !matches!(message.content, Content::Recalled { .. })))
         })?;
         let mut messages: Vec<Message> = found.into_iter().flatten().collect();
         self.add_details(&mut messages)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use sdk_core::{
-    SeqRanges,
+    SeqRange, SeqRanges,
     ids::Cmid,
     model::{Message, Thread, ThreadList, Timeline},
     pb,
@@ -11,6 +11,12 @@ use sdk_core::{
 };
 
 use crate::{Store, StoreError, rows::int};
+
+#[derive(Clone, Copy)]
+enum Order {
+    OldestFirst,
+    NewestFirst,
+}
 
 impl Store {
     /// The newest `count` messages of a conversation, or of its thread with the root `thread`, and
@@ -38,8 +44,50 @@ impl Store {
         self.add_outbox(conversation, thread, &mut messages)?;
         self.add_details(&mut messages)?;
 
-        let root = thread.map(|root| self.message(conversation, root)).transpose()?.flatten();
-        Ok(Timeline { conversation: conversation.to_owned(), thread, root, messages, has_older })
+        Ok(Timeline { messages, has_older, ..self.empty_timeline(conversation, thread)? })
+    }
+
+    /// `older` messages up to `seq` and `newer` ones after it, as far as the store has them without
+    /// a gap. If that message is a reply, they are those of its thread.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn timeline_at(
+        &self,
+        conversation: &str,
+        seq: u64,
+        older: usize,
+        newer: usize,
+    ) -> Result<Timeline, StoreError> {
+        let record = self.conversation_record(conversation)?.unwrap_or_default();
+        let thread = self.stored_message(conversation, seq)?.and_then(|own| own.options?.thread);
+        let first = record.state.first_visible.max(thread.unwrap_or(0).saturating_add(1));
+        let head = record.state.head;
+
+        let seq = record.nearest_visible(seq);
+        let empty = self.empty_timeline(conversation, thread)?;
+        let Some(range) = covered_in(&record, thread).range_of(seq) else {
+            return Ok(Timeline { has_older: first < seq, has_newer: seq <= head, ..empty });
+        };
+
+        let up_to = SeqRange { high: seq, ..range };
+        let mut messages =
+            self.page(conversation, thread, up_to, Order::NewestFirst, older.saturating_add(1))?;
+        let has_older = messages.len() > older || range.low > first;
+        messages.truncate(older);
+        messages.reverse();
+
+        let after = SeqRange { low: seq.saturating_add(1), ..range };
+        let later =
+            self.page(conversation, thread, after, Order::OldestFirst, newer.saturating_add(1))?;
+        let has_newer = later.len() > newer || range.high < head;
+        messages.extend(later.into_iter().take(newer));
+
+        if !has_newer {
+            self.add_outbox(conversation, thread, &mut messages)?;
+        }
+        self.add_details(&mut messages)?;
+        Ok(Timeline { messages, has_older, has_newer, ..empty })
     }
 
     /// One message of the history, if the user can see it.
@@ -47,13 +95,34 @@ impl Store {
     /// # Errors
     /// The file cannot be read.
     pub fn message(&self, conversation: &str, seq: u64) -> Result<Option<Message>, StoreError> {
-        let sql = "SELECT record FROM messages WHERE conversation = ? AND seq = ?";
-        let stored = self.record(sql, (conversation, int(seq)))?;
-
-        let mut message =
-            stored.and_then(|own| Message::from_history(&self.user, conversation, own));
+        let Some(stored) = self.stored_message(conversation, seq)? else { return Ok(None) };
+        let mut message = self.show_message(conversation, stored)?;
         self.add_details(&mut message)?;
         Ok(message)
+    }
+
+    /// When the server stored a message of the history. It tells the message from one that a
+    /// restored server gives the same number.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn message_time(&self, conversation: &str, seq: u64) -> Result<Option<u64>, StoreError> {
+        Ok(self.stored_message(conversation, seq)?.map(|message| message.at))
+    }
+
+    /// The first sequence number in a range that has a message, be it a reply or not.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn first_seq(
+        &self,
+        conversation: &str,
+        range: SeqRange,
+    ) -> Result<Option<u64>, StoreError> {
+        let sql = "SELECT record FROM messages WHERE conversation = ? AND seq BETWEEN ? AND ?
+                   ORDER BY seq LIMIT 1";
+        let key = (conversation, int(range.low), int(range.high));
+        Ok(self.record::<pb::Message>(sql, key)?.map(|message| message.seq))
     }
 
     /// A message of the outbox, while it is there.
@@ -109,9 +178,28 @@ impl Store {
             {
                 summary.unread = thread.unread;
                 summary.following = thread.following;
+                summary.peer_read = thread.peer_read;
             }
         }
         Ok(())
+    }
+
+    fn stored_message(
+        &self,
+        conversation: &str,
+        seq: u64,
+    ) -> Result<Option<pb::Message>, StoreError> {
+        let sql = "SELECT record FROM messages WHERE conversation = ? AND seq = ?";
+        self.record(sql, (conversation, int(seq)))
+    }
+
+    fn empty_timeline(
+        &self,
+        conversation: &str,
+        thread: Option<u64>,
+    ) -> Result<Timeline, StoreError> {
+        let root = thread.map(|root| self.message(conversation, root)).transpose()?.flatten();
+        Ok(Timeline { conversation: conversation.to_owned(), thread, root, ..Timeline::default() })
     }
 
     /// The newest `count` messages within `covered`, the newest first.
@@ -122,22 +210,53 @@ impl Store {
         covered: &SeqRanges,
         count: usize,
     ) -> Result<Vec<Message>, StoreError> {
-        let sql = "SELECT record FROM messages
-                   WHERE conversation = ? AND thread = ? AND seq BETWEEN ? AND ? AND shown
-                   ORDER BY seq DESC LIMIT ?";
-        let thread = int(thread.unwrap_or(0));
-        let show = |message| Message::from_history(&self.user, conversation, message);
-
         let mut messages = Vec::new();
         for range in covered.as_slice().iter().rev() {
             let lacking = count - messages.len();
             if lacking == 0 {
                 break;
             }
-
-            let key = (conversation, thread, int(range.low), int(range.high), int(lacking));
-            messages.extend(self.records(sql, key)?.into_iter().filter_map(show));
+            messages.extend(self.page(
+                conversation,
+                thread,
+                *range,
+                Order::NewestFirst,
+                lacking,
+            )?);
         }
+        Ok(messages)
+    }
+
+    /// `count` messages from one end of a range.
+    fn page(
+        &self,
+        conversation: &str,
+        thread: Option<u64>,
+        range: SeqRange,
+        order: Order,
+        count: usize,
+    ) -> Result<Vec<Message>, StoreError> {
+        let direction = match order {
+            Order::OldestFirst => "ASC",
+            Order::NewestFirst => "DESC",
+        };
+        let sql = format!(
+            "SELECT record FROM messages
+             WHERE conversation = ? AND thread = ? AND seq BETWEEN ? AND ? AND shown
+             ORDER BY seq {direction} LIMIT ?"
+        );
+        let changes = self.count_changes(conversation)?;
+        let limit = int(count.saturating_add(changes));
+        let key = (conversation, int(thread.unwrap_or(0)), int(range.low), int(range.high), limit);
+
+        let mut messages = Vec::new();
+        for stored in self.records(&sql, key)? {
+            messages.extend(match changes {
+                0 => Message::from_history(&self.user, conversation, stored),
+                _ => self.show_message(conversation, stored)?,
+            });
+        }
+        messages.truncate(count);
         Ok(messages)
     }
 

@@ -6,7 +6,7 @@ use sdk_core::{
 };
 
 use super::{next_page, unexpected};
-use crate::{Client, Error, clock};
+use crate::{Client, Error};
 
 /// A change of a group. What is `None` stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,12 +53,42 @@ impl Client {
             kind: pb::GroupKind::from(kind).into(),
             name: name.to_owned(),
             members,
-            key: clock::random::<16>()?.to_vec().into(),
             ..pb::GroupCreate::default()
         };
 
         match self.request(Request::GroupCreate(create)).await? {
             Response::Group(group) => Ok(group.into()),
+            _ => unexpected(),
+        }
+    }
+
+    /// Makes a channel in a community that the user owns or administers. With `members` it is
+    /// private. It is changed and ended like any group.
+    pub async fn create_channel(
+        &self,
+        community: &str,
+        name: &str,
+        members: Option<Vec<String>>,
+    ) -> Result<Group, Error> {
+        let create = pb::ChannelCreate {
+            group: community.to_owned(),
+            name: name.to_owned(),
+            private: members.is_some(),
+            members: members.unwrap_or_default(),
+            ..pb::ChannelCreate::default()
+        };
+
+        match self.request(Request::ChannelCreate(create)).await? {
+            Response::Group(group) => Ok(group.into()),
+            _ => unexpected(),
+        }
+    }
+
+    /// The channels of a community that the user can see, the oldest first.
+    pub async fn channels(&self, community: &str) -> Result<Vec<Group>, Error> {
+        let list = pb::ChannelList { group: community.to_owned() };
+        match self.request(Request::ChannelList(list)).await? {
+            Response::Groups(list) => Ok(list.groups.into_iter().map(Group::from).collect()),
             _ => unexpected(),
         }
     }

@@ -1,10 +1,10 @@
-//! Sending, changing and finding messages, and the user's settings of conversations.
+//! Sending and finding messages, and the user's settings of conversations.
 
 use std::path::Path;
 
 use sdk_core::{
     Draft, ThreadId, Topic, ids,
-    model::{Connection, Content, Message, SendOptions, SendState, SettingsChange},
+    model::{Connection, Content, Message, Receipts, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
 
@@ -14,7 +14,7 @@ use crate::{Client, Error, clock, files, folder, view::Lookup};
 /// The most results of a local search.
 const FOUND_MAX: u32 = 1_000;
 /// The server's limit for a search. It holds for the store too, so that both take the same.
-const WORDS_BYTES_MAX: usize = 128;
+const WORDS_BYTES_MAX: usize = 2_048;
 
 /// A page of the server's search.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,7 +114,7 @@ impl Client {
         self.act(move |core, now| core.resend(now, cmid)).await
     }
 
-    /// Takes a waiting or failed message out of the outbox.
+    /// Takes a waiting or failed message, or a waiting change, out of the outbox.
     ///
     /// # Errors
     /// [`Error::Invalid`] if it is not there, or has gone to the server.
@@ -157,7 +157,8 @@ impl Client {
         change: SettingsChange,
     ) -> Result<(), Error> {
         let conversation = conversation.to_owned();
-        self.act(move |core, _| core.change_settings(&conversation, change)).await
+        let key = clock::new_cmid()?;
+        self.act(move |core, _| core.change_settings(key, &conversation, change)).await
     }
 
     /// Keeps what the user began to write.
@@ -186,7 +187,7 @@ impl Client {
     /// as parts of longer ones.
     ///
     /// # Errors
-    /// [`Error::Invalid`] beyond 128 bytes of words or 1,000 results.
+    /// [`Error::Invalid`] beyond 2,048 bytes of words or 1,000 results.
     pub async fn search(
         &self,
         words: &str,
@@ -231,43 +232,22 @@ impl Client {
 /// Each method here asks the server, and fails as [`Self::request`] does.
 #[expect(clippy::missing_errors_doc, reason = "the block's comment has them")]
 impl Client {
-    /// Replaces the content of the user's own message.
-    pub async fn edit(&self, conversation: &str, seq: u64, content: Content) -> Result<(), Error> {
-        let content = Some(content.try_into()?);
-        let edit = pb::Edit { conversation: conversation.to_owned(), seq, content };
-        self.perform(Request::Edit(edit)).await
+    /// Who has read and received a message.
+    pub async fn receipts(&self, conversation: &str, seq: u64) -> Result<Receipts, Error> {
+        let request = pb::ReceiptsGet { conversation: conversation.to_owned(), seq };
+        match self.request(Request::ReceiptsGet(request)).await? {
+            Response::Receipts(receipts) => Ok(receipts.into()),
+            _ => unexpected(),
+        }
     }
 
-    /// Removes a message's content for everybody. A placeholder stays.
-    pub async fn recall(&self, conversation: &str, seq: u64) -> Result<(), Error> {
-        let how = pb::GoneHow::Recalled.into();
-        let withdraw = pb::Withdraw { conversation: conversation.to_owned(), seq, how };
-        self.perform(Request::Withdraw(withdraw)).await
-    }
-
-    /// Deletes a message for the user alone.
-    pub async fn hide(&self, conversation: &str, seq: u64) -> Result<(), Error> {
-        let hide = pb::HideMessages { conversation: conversation.to_owned(), seqs: vec![seq] };
-        self.perform(Request::HideMessages(hide)).await
-    }
-
-    /// Gives a reaction, or takes it back.
-    pub async fn react(
-        &self,
-        conversation: &str,
-        seq: u64,
-        reaction: &str,
-        on: bool,
-    ) -> Result<(), Error> {
-        let conversation = conversation.to_owned();
-        let react = pb::React { conversation, seq, reaction: reaction.to_owned(), remove: !on };
-        self.perform(Request::React(react)).await
-    }
-
-    /// Pins a message for everybody, or unpins it.
-    pub async fn pin_message(&self, conversation: &str, seq: u64, on: bool) -> Result<(), Error> {
-        let pin = pb::PinMessage { conversation: conversation.to_owned(), seq, unpin: !on };
-        self.perform(Request::PinMessage(pin)).await
+    /// The sequence numbers of a conversation's pinned messages, for [`Self::timeline_at`].
+    pub async fn pins(&self, conversation: &str) -> Result<Vec<u64>, Error> {
+        let request = pb::PinsGet { conversation: conversation.to_owned() };
+        match self.request(Request::PinsGet(request)).await? {
+            Response::Sequences(pins) => Ok(pins.seqs),
+            _ => unexpected(),
+        }
     }
 
     /// Follows a thread, so that its replies count as unread, or stops following it.
@@ -288,32 +268,6 @@ impl Client {
         let conversation = conversation.to_owned();
         let hide = pb::ConversationHide { conversation, clear, keep_listed: false };
         self.perform(Request::ConversationHide(hide)).await
-    }
-
-    /// Has the server send a message at a time in Unix milliseconds, and returns its id.
-    pub async fn schedule(
-        &self,
-        conversation: &str,
-        content: Content,
-        options: SendOptions,
-        at: u64,
-    ) -> Result<String, Error> {
-        let cmid = clock::new_cmid()?;
-        let send = pb::Send {
-            to: Some(pb::send::To::Conversation(conversation.to_owned())),
-            cmid: cmid.to_vec().into(),
-            content: Some(content.try_into()?),
-            options: Some(options.into()),
-        };
-
-        self.perform(Request::Schedule(pb::Schedule { send: Some(send), at })).await?;
-        Ok(hex::encode(cmid))
-    }
-
-    /// Removes a scheduled message that has not been sent.
-    pub async fn cancel_scheduled(&self, id: &str) -> Result<(), Error> {
-        let cmid = ids::parse_cmid(id)?.to_vec().into();
-        self.perform(Request::ScheduledCancel(pb::ScheduledCancel { cmid })).await
     }
 
     /// [`Self::search`] in the whole history, a page at a time.

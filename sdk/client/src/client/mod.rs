@@ -1,8 +1,11 @@
 //! The client's public methods. This file has its lifecycle and plain requests.
 
+mod changes;
 mod groups;
 mod messages;
+mod new_messages;
 mod people;
+mod personal_data;
 mod push;
 mod views;
 
@@ -11,6 +14,7 @@ use std::{fmt, path::PathBuf, sync::Arc};
 use prost::Message as _;
 use sdk_core::{
     ChatCore, Now,
+    ids::Cmid,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
 use tokio::sync::{Mutex, oneshot};
@@ -18,7 +22,9 @@ use tokio::sync::{Mutex, oneshot};
 pub use self::{
     groups::{GroupChange, MemberFailure, MemberPage},
     messages::SearchPage,
+    new_messages::NewMessages,
     people::ProfileChange,
+    personal_data::DataExport,
     push::PushTarget,
 };
 use crate::{
@@ -57,8 +63,8 @@ impl Client {
         &self.0.config.device
     }
 
-    /// Why the last attempt to get a token, to connect, to upload or to open the store failed. It
-    /// is `None` again when a socket opens.
+    /// Why the last attempt to get a token, to connect, to upload or to open the store failed, in
+    /// the server's words if it refused. It is `None` again when the client is online.
     #[must_use]
     pub fn last_failure(&self) -> Option<Error> {
         self.0.tokens.server.last_failure()
@@ -104,8 +110,8 @@ impl Client {
     /// closes the client. It goes on if the caller stops waiting.
     ///
     /// # Errors
-    /// [`Error::Unreachable`], or [`Error::Ended`] if the back end gave no token: the server has
-    /// not heard of it, and still pushes. All else is done anyway.
+    /// [`Error::Unreachable`], [`Error::Refused`] for the token, or [`Error::Ended`] if the back
+    /// end gave none of this user: the server still pushes. All else is done anyway.
     pub async fn log_out(&self) -> Result<(), Error> {
         let (reply, outcome) = oneshot::channel();
         let client = self.clone();
@@ -155,13 +161,7 @@ impl Client {
     /// [`Error::Refused`], [`Error::Unreachable`], [`Error::OutcomeUnknown`], [`Error::Ended`] and
     /// [`Error::Full`].
     pub async fn request(&self, request: Request) -> Result<Response, Error> {
-        let response = self.call(|driver| driver.session()?.request(request)).await?;
-        response.await.map_err(|_| Error::OutcomeUnknown)?.map_err(|error| {
-            match (error, self.last_failure()) {
-                (sdk_core::Error::Unreachable, Some(cause @ Error::Unreachable { .. })) => cause,
-                (error, _) => error.into(),
-            }
-        })
+        self.ask(clock::new_cmid()?, 0, request).await
     }
 
     /// [`Self::request`] with an encoded `ClientFrame` and `ServerFrame`, for other languages.
@@ -173,9 +173,30 @@ impl Client {
             pb::ClientFrame::decode(frame).map_err(|error| Error::invalid("frame", error))?;
         let request =
             frame.body.ok_or_else(|| Error::invalid("frame", "it has no known request"))?;
+        let key = match *frame.key {
+            [] => clock::new_cmid()?,
+            _ => {
+                Cmid::try_from(&*frame.key).map_err(|_| Error::invalid("key", "is not 16 bytes"))?
+            }
+        };
 
-        let body = Some(self.request(request).await?);
+        let body = Some(self.ask(key, frame.as_of, request).await?);
         Ok(pb::ServerFrame { body, ..pb::ServerFrame::default() }.encode_to_vec())
+    }
+
+    async fn ask(&self, key: Cmid, as_of: u64, request: Request) -> Result<Response, Error> {
+        let response = self.call(move |driver| {
+            let session = driver.session()?;
+            let id = session.core.request_as_of(clock::now(), key, as_of, request)?;
+            Ok(session.await_response(id))
+        });
+
+        response.await?.await.map_err(|_| Error::OutcomeUnknown)?.map_err(|error| {
+            match (error, self.last_failure()) {
+                (sdk_core::Error::Unreachable, Some(cause @ Error::Unreachable { .. })) => cause,
+                (error, _) => error.into(),
+            }
+        })
     }
 
     /// Asks the server where only success matters.

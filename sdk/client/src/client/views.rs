@@ -9,8 +9,10 @@ use sdk_core::{
 };
 
 use crate::{
-    Client, Error, View, clock,
-    view::{ConversationsQuery, Lookup, Query, StatusQuery, ThreadsQuery, TimelineQuery},
+    Client, Error, View,
+    view::{
+        ConversationsQuery, Lookup, Query, StatusQuery, ThreadsQuery, TimelineQuery, WindowQuery,
+    },
 };
 
 /// Each method here returns at once, with what the store has. It fails with [`Error::Invalid`] for
@@ -39,6 +41,20 @@ impl Client {
         self.observe_list(TimelineQuery::new(conversation, thread), count).await
     }
 
+    /// `count` messages up to the one with `seq`, such as a search hit, a quote or a pin, and as
+    /// many after it. If it is a reply, they are those of its thread. It marks nothing as read.
+    pub async fn timeline_at(
+        &self,
+        conversation: &str,
+        seq: u64,
+        count: u32,
+    ) -> Result<View<Timeline>, Error> {
+        ids::check_conversation(self.user(), conversation)?;
+        let mut query = WindowQuery::new(conversation, seq);
+        query.extend_newer(count as usize)?;
+        self.observe_list(query, count).await
+    }
+
     /// The `count` threads of a conversation that have the newest replies.
     pub async fn threads(&self, conversation: &str, count: u32) -> Result<View<ThreadList>, Error> {
         ids::check_conversation(self.user(), conversation)?;
@@ -50,7 +66,7 @@ impl Client {
         self.observe(Lookup {
             key: (),
             topics: vec![Topic::Conversations],
-            read: |(), session| session.store.unread(clock::now().unix_ms),
+            read: |(), session| session.store.unread(session.server_time_ms()),
             add_interests: |(), _, _| {},
         })
         .await

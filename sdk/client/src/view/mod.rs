@@ -12,7 +12,7 @@ use sdk_core::model::Event;
 use tokio::sync::{Mutex, Notify, broadcast, mpsc, oneshot, watch};
 
 pub(crate) use self::{
-    queries::{ConversationsQuery, Lookup, StatusQuery, ThreadsQuery, TimelineQuery},
+    queries::{ConversationsQuery, Lookup, StatusQuery, ThreadsQuery, TimelineQuery, WindowQuery},
     registry::{Query, Views},
 };
 use crate::Error;
@@ -31,10 +31,17 @@ pub struct View<T> {
     page_requests: mpsc::Sender<PageRequest>,
 }
 
-/// A call of [`View::load_more`].
+/// The rows that a list is to gain.
+#[derive(Clone, Copy)]
+pub(crate) enum Page {
+    More(usize),
+    Newer(usize),
+}
+
+/// A call of [`View::load_more`] or [`View::load_newer`].
 pub(crate) struct PageRequest {
     pub(crate) view: u64,
-    pub(crate) count: usize,
+    pub(crate) page: Page,
     pub(crate) reply: oneshot::Sender<Result<(), Error>>,
 }
 
@@ -61,16 +68,32 @@ impl<T> View<T> {
     /// # Errors
     /// [`Error::Invalid`] for a view that has no pages, and [`Error::Full`].
     pub async fn load_more(&self, count: u32) -> Result<(), Error> {
-        let (reply, result) = oneshot::channel();
-        let request = PageRequest { view: self.id, count: count as usize, reply };
-        self.page_requests.send(request).await.map_err(|_| Error::Closed)?;
-        result.await.map_err(|_| Error::Closed)?
+        self.load(Page::More(count as usize)).await
+    }
+
+    /// Extends a timeline that was opened at a message by `count` newer ones.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] for any other view, and [`Error::Full`].
+    pub async fn load_newer(&self, count: u32) -> Result<(), Error> {
+        self.load(Page::Newer(count as usize)).await
     }
 
     /// Stops observing, for languages that cannot drop a value.
     pub fn close(&self) {
         self.is_closed.store(true, Ordering::Release);
         self.on_close.notify_one();
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.is_closed.load(Ordering::Acquire)
+    }
+
+    async fn load(&self, page: Page) -> Result<(), Error> {
+        let (reply, result) = oneshot::channel();
+        let request = PageRequest { view: self.id, page, reply };
+        self.page_requests.send(request).await.map_err(|_| Error::Closed)?;
+        result.await.map_err(|_| Error::Closed)?
     }
 }
 

@@ -7,11 +7,13 @@ use sdk_core::{
 use sdk_store::StoreError;
 
 use super::Query;
-use crate::{Error, clock, session::Session};
+use crate::{Error, session::Session};
 
 /// The most rows of a list, which is read as a whole after each change. An account has no more
 /// conversations than this.
 const ROWS_MAX: usize = 10_000;
+/// A window that has reached the newest message keeps room for this many more.
+const ROWS_AHEAD: usize = 50;
 
 /// The status.
 pub(crate) struct StatusQuery;
@@ -46,7 +48,7 @@ impl Query for ConversationsQuery {
     }
 
     fn read(&mut self, session: &Session) -> Result<ConversationList, StoreError> {
-        session.store.conversations(self.count, clock::now().unix_ms)
+        session.store.conversations(self.count, session.server_time_ms())
     }
 
     /// A group's row names who wrote last.
@@ -97,11 +99,7 @@ impl Query for TimelineQuery {
             timeline = read(self.count)?;
         }
 
-        for message in &mut timeline.messages {
-            if let SendState::Uploading { sent_bytes } = &mut message.state {
-                *sent_bytes = ids::parse_cmid(&message.id).map_or(0, |cmid| session.uploaded(cmid));
-            }
-        }
+        add_progress(&mut timeline, session);
         Ok(timeline)
     }
 
@@ -112,6 +110,55 @@ impl Query for TimelineQuery {
     fn extend(&mut self, count: usize) -> Result<(), Error> {
         self.keeps_oldest = self.count > 0;
         add_rows(&mut self.count, count)
+    }
+}
+
+/// The messages around one of a conversation or a thread.
+pub(crate) struct WindowQuery {
+    conversation: String,
+    seq: u64,
+    older: usize,
+    newer: usize,
+}
+
+impl WindowQuery {
+    pub(crate) fn new(conversation: &str, seq: u64) -> Self {
+        Self { conversation: conversation.to_owned(), seq, older: 0, newer: 0 }
+    }
+}
+
+impl Query for WindowQuery {
+    type Value = Timeline;
+
+    fn depends_on(&self, topic: &Topic) -> bool {
+        shows_messages(&self.conversation, topic)
+    }
+
+    fn read(&mut self, session: &Session) -> Result<Timeline, StoreError> {
+        let mut timeline =
+            session.store.timeline_at(&self.conversation, self.seq, self.older, self.newer)?;
+
+        // From the end of the conversation on, it follows new messages as any timeline does.
+        let seqs = || timeline.messages.iter().filter_map(|message| message.seq);
+        if !timeline.has_newer && seqs().next().is_some() {
+            let shown = seqs().filter(|seq| *seq > self.seq).count();
+            self.newer = self.newer.max(ROWS_MAX.min(shown + ROWS_AHEAD));
+        }
+
+        add_progress(&mut timeline, session);
+        Ok(timeline)
+    }
+
+    fn add_interests(&self, timeline: &Timeline, interests: &mut Interests) {
+        interests.add_window(timeline, self.seq, self.older, self.newer);
+    }
+
+    fn extend(&mut self, count: usize) -> Result<(), Error> {
+        add_rows(&mut self.older, count)
+    }
+
+    fn extend_newer(&mut self, count: usize) -> Result<(), Error> {
+        add_rows(&mut self.newer, count)
     }
 }
 
@@ -168,6 +215,15 @@ impl<K: Send + 'static, T: PartialEq + Send + Sync + 'static> Query for Lookup<K
 
     fn add_interests(&self, value: &T, interests: &mut Interests) {
         (self.add_interests)(&self.key, value, interests);
+    }
+}
+
+/// Only the session knows how far an upload has come.
+fn add_progress(timeline: &mut Timeline, session: &Session) {
+    for message in &mut timeline.messages {
+        if let SendState::Uploading { sent_bytes } = &mut message.state {
+            *sent_bytes = ids::parse_cmid(&message.id).map_or(0, |cmid| session.uploaded(cmid));
+        }
     }
 }
 

@@ -12,7 +12,7 @@ use sdk_core::{Interests, Topic, model::Status};
 use sdk_store::StoreError;
 use tokio::sync::{Mutex, Notify, mpsc, watch};
 
-use super::PageRequest;
+use super::{Page, PageRequest};
 use crate::{Error, View, session::Session};
 
 const VIEWS_MAX: usize = 1_024;
@@ -35,6 +35,10 @@ pub(crate) trait Query: Send + 'static {
 
     fn extend(&mut self, _count: usize) -> Result<(), Error> {
         Err(Error::invalid("view", "it has no pages"))
+    }
+
+    fn extend_newer(&mut self, _count: usize) -> Result<(), Error> {
+        Err(Error::invalid("view", "it was not opened at a message"))
     }
 }
 
@@ -83,9 +87,9 @@ impl Views {
         self.open.retain(|_, view| !view.is_closed());
     }
 
-    pub(crate) fn extend(&mut self, id: u64, count: usize) -> Result<&mut dyn AnyView, Error> {
+    pub(crate) fn extend(&mut self, id: u64, page: Page) -> Result<&mut dyn AnyView, Error> {
         let view = self.open.get_mut(&id).ok_or(Error::Closed)?;
-        view.extend(count)?;
+        view.extend(page)?;
         Ok(view.as_mut())
     }
 
@@ -122,7 +126,7 @@ pub(crate) trait AnyView {
     fn refresh(&mut self, session: &Session) -> Result<(), StoreError>;
     fn show_stopped(&self, status: Status);
     fn add_interests(&self, interests: &mut Interests);
-    fn extend(&mut self, count: usize) -> Result<(), Error>;
+    fn extend(&mut self, page: Page) -> Result<(), Error>;
 }
 
 struct OpenView<Q: Query> {
@@ -164,7 +168,10 @@ impl<Q: Query> AnyView for OpenView<Q> {
         self.query.add_interests(&self.values.borrow(), interests);
     }
 
-    fn extend(&mut self, count: usize) -> Result<(), Error> {
-        self.query.extend(count)
+    fn extend(&mut self, page: Page) -> Result<(), Error> {
+        match page {
+            Page::More(count) => self.query.extend(count),
+            Page::Newer(count) => self.query.extend_newer(count),
+        }
     }
 }

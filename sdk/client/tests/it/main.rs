@@ -1,6 +1,7 @@
 //! The client without a real server, and without a runtime of the caller's.
 #![cfg(test)]
 
+mod personal_data;
 mod uploads;
 
 use std::{
@@ -12,9 +13,10 @@ use std::{
     thread::{self, Thread},
 };
 
+use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use sdk_client::{
     BoxFuture, Client, Error, FileLoginStorage, Login, Options, TokenProvider,
-    model::{Connection, EndReason, SendOptions, Timeline},
+    model::{Connection, Content, EndReason, SendOptions, Timeline},
 };
 use tempfile::TempDir;
 
@@ -87,6 +89,42 @@ fn sends_and_the_device_id_outlast_the_client() {
     let second = open(&folder).unwrap();
     assert_eq!(texts(&wait(second.timeline(CHAT, None, 10)).unwrap().current()), ["hello"]);
     assert_eq!(second.device(), first.device());
+}
+
+#[test]
+fn changes_show_offline_outlast_the_client_and_can_be_taken_back() {
+    let folder = TempDir::new().unwrap();
+    let first = open(&folder).unwrap();
+    let content = Content::Text { text: "later".to_owned() };
+    let id = wait(first.schedule(CHAT, content, SendOptions::default(), 1)).unwrap();
+    wait(first.recall(CHAT, 1)).unwrap();
+    wait(first.close());
+
+    let second = open(&folder).unwrap();
+    let scheduled = wait(second.scheduled()).unwrap();
+    let changes = wait(second.waiting_changes()).unwrap();
+    assert_eq!(scheduled.current()[0].id, id);
+
+    wait(second.discard(&changes.current()[0].id)).unwrap();
+    assert!(scheduled.current().is_empty());
+    assert_eq!(changes.current()[0].change.seq(), Some(1));
+}
+
+#[test]
+fn the_token_of_another_user_is_used_for_nothing() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let token = format!("e30.{}.x", BASE64_URL_SAFE_NO_PAD.encode(r#"{"sub":"bob"}"#));
+    let login = Login::Backend(Arc::new(Backend(Ok(Some(token)))));
+
+    let folder = TempDir::new().unwrap();
+    let client = wait(Client::open(Options::new(folder.path(), &url, "ada"), login)).unwrap();
+    let wrong_user = Err(Error::Ended { reason: EndReason::WrongUser });
+    assert_eq!(wait(client.remove_push_target()), wrong_user);
+    assert_eq!(wait(client.recall(CHAT, 1)), wrong_user);
+    assert_eq!(wait(client.log_out()), wrong_user);
+    assert!(listener.accept().is_err());
 }
 
 #[test]

@@ -14,7 +14,7 @@ use std::{
 
 pub(crate) use self::update::{Update, may_count, thread_of};
 use crate::{
-    ChatCore,
+    ChatCore, Topic,
     dispatch::{Lane, Purpose, RequestResult},
     error::code,
     ids,
@@ -45,6 +45,8 @@ pub(crate) struct Conversations {
     undelivered: BTreeSet<String>,
     /// The updates since the request in flight for snapshots was sent.
     replay: Option<Vec<(String, Update)>>,
+    /// When the next mute ends by the server's clock, or earlier. The badge may change then.
+    next_mute_end: Option<u64>,
 }
 
 impl Conversations {
@@ -60,11 +62,27 @@ impl Conversations {
             }
             all.records.insert(id, record);
         }
+        all.recheck_mutes();
         all
     }
 
     pub(crate) fn get(&self, id: &str) -> Option<&ConversationRecord> {
         self.records.get(id)
+    }
+
+    /// A time of the server at which a conversation had the message `seq`; 0 if none is known.
+    pub(crate) fn time_of(&self, id: &str, seq: u64) -> u64 {
+        let Some(ConversationRecord { state, is_stale, .. }) = self.get(id) else { return 0 };
+        match &state.last {
+            Some(last) if last.seq >= seq => last.at,
+            None if !is_stale && state.head >= seq => state.at,
+            Some(_) | None => 0,
+        }
+    }
+
+    /// The server's clock may be another than was assumed.
+    pub(crate) const fn recheck_mutes(&mut self) {
+        self.next_mute_end = Some(0);
     }
 
     /// A record to change. It is written with the next commit.
@@ -120,9 +138,11 @@ impl Conversations {
     }
 
     /// Writes the changed records. They come last in their commit, as they are by then.
-    pub(crate) fn flush(&mut self, out: &mut OutputQueue) {
+    pub(crate) fn flush(&mut self, server_time_ms: u64, out: &mut OutputQueue) {
         for id in std::mem::take(&mut self.unsaved) {
             if let Some(record) = self.records.get(&id) {
+                let ends = self.next_mute_end.into_iter().chain(mute_end(record, server_time_ms));
+                self.next_mute_end = ends.min();
                 out.write(Write::Conversation(Box::new(record.clone())));
             }
         }
@@ -166,7 +186,14 @@ impl ChatCore {
         let record = self.conversations.ensure(&id);
         record.is_local = false;
         record.is_stale = is_stale;
-        record.counts_unread |= state.unread > 0;
+        record.counts_unread = if self.link.has_level_5() {
+            !state.no_unread
+        } else {
+            record.counts_unread || state.unread > 0
+        };
+        if self.interests.new_messages {
+            record.handed_over.get_or_insert(state.read);
+        }
         let before = std::mem::replace(&mut record.state, state);
         // Nothing else in a snapshot shows that its node lacks a receipt.
         updates
@@ -201,7 +228,7 @@ impl ChatCore {
     pub(crate) fn remove_conversation(&mut self, id: &str) {
         // A message since the request proves the user a member after all.
         let updates = self.conversations.updates_since_request(id);
-        if updates.iter().any(|update| matches!(update, Update::Message(_) | Update::Head(_))) {
+        if updates.iter().any(|update| matches!(update, Update::Message { .. } | Update::Head(_))) {
             self.conversations.mark_stale(id);
         }
 
@@ -213,6 +240,20 @@ impl ChatCore {
         self.people.refetch_group(id);
         self.on_conversation_removed(id);
         self.keep_or_drop_unsynced(id);
+    }
+
+    /// Has the badge read again when a mute ends, of which no push tells.
+    pub(crate) fn expire_mutes(&mut self) {
+        let now_ms = self.server_time_ms(self.timer.now);
+        if self.conversations.next_mute_end.is_some_and(|end| end <= now_ms) {
+            let ends = self.conversations.iter().filter_map(|record| mute_end(record, now_ms));
+            self.conversations.next_mute_end = ends.min();
+            self.out.changed(Topic::Conversations);
+        }
+
+        if let Some(end) = self.conversations.next_mute_end {
+            self.timer.is_due(self.timer.after(Duration::from_millis(end - now_ms)));
+        }
     }
 
     /// Fetches a stale conversation: a shown one, or in the background any.
@@ -309,6 +350,11 @@ impl ChatCore {
             self.conversations.undelivered.remove(id);
         }
     }
+}
+
+/// When a conversation's mute ends, if that is still to come.
+fn mute_end(record: &ConversationRecord, now_ms: u64) -> Option<u64> {
+    Some(record.state.muted_until).filter(|end| *end > now_ms && *end < u64::MAX)
 }
 
 /// Whether the server lacks something that the client has seen: it was restored from a backup, or

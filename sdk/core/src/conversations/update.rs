@@ -5,8 +5,8 @@ use crate::{pb, record::ConversationRecord};
 /// Something that happened to a conversation. It changes nothing in a state that already has it.
 #[derive(Clone, Debug)]
 pub(crate) enum Update {
-    /// A new message.
-    Message(Box<pb::Message>),
+    /// A new message, and its sender's read cursor unless the server is too old to tell it.
+    Message { message: Box<pb::Message>, sender_read: Option<u64> },
     /// There are messages up to here.
     Head(u64),
     /// The user's cursors.
@@ -28,10 +28,11 @@ impl Update {
         let counts_unread = record.counts_unread;
         let state = &mut record.state;
         match self {
-            Self::Message(message) if message.seq > state.head => {
+            Self::Message { message, sender_read } if message.seq > state.head => {
                 append(state, user, counts_unread, message);
+                move_senders_cursors(state, user, message, *sender_read);
             }
-            Self::Message(_) => {}
+            Self::Message { .. } => {}
             Self::Head(head) => state.head = state.head.max(*head),
             Self::OwnCursors { read, delivered } => move_cursors(state, *read, *delivered),
             Self::PeerCursors { read, delivered } => {
@@ -64,22 +65,31 @@ fn append(state: &mut pb::Conversation, user: &str, counts_unread: bool, message
     state.active_at = state.active_at.max(message.at);
     state.listed = true;
 
-    // Sending counts as reading, but a reply only in its thread.
-    let has_read = thread_of(message).is_none();
-    if message.sender == user {
-        if has_read {
-            move_cursors(state, message.seq, message.seq);
-        }
+    let is_unread = message.sender != user && message.seq > state.read;
+    if is_unread && counts_unread && may_count(message) {
+        state.unread += 1;
+    }
+}
+
+/// Sending reads what the sender had seen, but a reply only in its thread.
+fn move_senders_cursors(
+    state: &mut pb::Conversation,
+    user: &str,
+    message: &pb::Message,
+    sender_read: Option<u64>,
+) {
+    if thread_of(message).is_some() {
         return;
     }
 
-    // If the peer had not read all before it, only the server knows whether it was scheduled.
-    if has_read && state.id.starts_with("c:") && state.peer_read + 1 >= message.seq {
-        state.peer_read = state.peer_read.max(message.seq);
-        state.peer_delivered = state.peer_delivered.max(message.seq);
-    }
-    if counts_unread && may_count(message) && message.seq > state.read {
-        state.unread += 1;
+    let read = sender_read.unwrap_or(message.seq);
+    // An older server does not say whether it was scheduled, which matters if it skips messages.
+    let is_certain = sender_read.is_some() || state.peer_read.saturating_add(1) >= message.seq;
+    if message.sender == user {
+        move_cursors(state, read, read);
+    } else if is_certain && state.id.starts_with("c:") {
+        state.peer_read = state.peer_read.max(read);
+        state.peer_delivered = state.peer_delivered.max(read);
     }
 }
 

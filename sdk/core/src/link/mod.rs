@@ -12,7 +12,8 @@ use self::{
     session::{Renewal, Session},
 };
 use crate::{
-    Config, Output,
+    Config, Error, Output,
+    error::code,
     model::{Connection, EndReason},
     output::OutputQueue,
     pb,
@@ -30,6 +31,8 @@ const SILENCE_MAX: Duration = Duration::from_mins(2);
 const RESPONSE_TIMEOUT_FACTOR: u32 = 3;
 const TOKEN_REFUSALS_MAX: u32 = 3;
 const RID_MAX: u32 = 1 << 31;
+/// The feature level of release 0.4.0.
+const LEVEL_5: u32 = 5;
 
 const CLOSE_UNAUTHORIZED: u32 = 4401;
 const CLOSE_FORBIDDEN: u32 = 4403;
@@ -95,6 +98,12 @@ pub(crate) struct Link {
     last_rid: u32,
     /// When each request of this socket that has no response was sent.
     unanswered: BTreeMap<u32, Duration>,
+    /// The cluster's feature level, as of the last handshake.
+    feature_level: u32,
+    /// How far the server's clock is ahead of the device's, as of the last handshake.
+    pub(crate) server_ahead_ms: i64,
+    /// Why the last attempt failed, if the link knows.
+    pub(crate) failure: Option<Error>,
 }
 
 impl Link {
@@ -110,6 +119,9 @@ impl Link {
             is_fetching_token: false,
             last_rid: 0,
             unanswered: BTreeMap::new(),
+            feature_level: 0,
+            server_ahead_ms: 0,
+            failure: None,
         }
     }
 
@@ -120,6 +132,7 @@ impl Link {
         out: &mut OutputQueue,
     ) {
         self.is_fetching_token = false;
+        self.failure.take_if(|_| token.is_err());
         match (&mut self.state, token) {
             (_, Err(TokenError::Ended(reason))) => self.leave_socket(State::Ended(reason), out),
             (State::Authenticating, Ok(token)) => {
@@ -128,7 +141,8 @@ impl Link {
             }
             (State::Authenticating, Err(TokenError::Unavailable)) => self.retry(timer, None, out),
             (State::Online(_), Ok(Token { text, expires_at_s })) => {
-                let rid = self.request(timer, Request::Renew(pb::Renew { token: text }), out);
+                let renew = frame_of(Request::Renew(pb::Renew { token: text }));
+                let rid = self.request(timer, renew, out);
                 if let State::Online(session) = &mut self.state {
                     session.renewal = Renewal::Sent { rid, expires_at_s };
                 }
@@ -153,23 +167,26 @@ impl Link {
         self.state = State::Greeting { rid, deadline: timer.after(CONNECT_TIMEOUT) };
     }
 
-    /// The socket has ended, or is about to. `within` is the server's wish for the next attempt.
+    /// The socket has ended, or is about to. Without a close code, that of `closing` is 0.
     pub(crate) fn handle_closed(
         &mut self,
         timer: &Timer,
-        code: Option<u32>,
-        within: Option<Duration>,
+        closing: pb::Closing,
         out: &mut OutputQueue,
     ) {
         if !self.has_socket() {
             return;
         }
 
-        self.token_refusals += u32::from(code == Some(CLOSE_UNAUTHORIZED));
-        let end = match code {
-            Some(CLOSE_FORBIDDEN) => Some(EndReason::Forbidden),
+        let within = Duration::from_millis(closing.reconnect_within_ms.into());
+        let within = Some(within).filter(|within| !within.is_zero());
+        self.failure = closing.reason.map(|reason| Error::Refused { failure: reason.into() });
+
+        self.token_refusals += u32::from(closing.code == CLOSE_UNAUTHORIZED);
+        let end = match closing.code {
+            CLOSE_FORBIDDEN => Some(EndReason::Forbidden),
             // The other login may be this client's own, which was slower than its successor.
-            Some(CLOSE_REPLACED) => {
+            CLOSE_REPLACED => {
                 let may_be_own = timer.now.uptime < std::mem::take(&mut self.late_connect_until);
                 (!may_be_own).then_some(EndReason::Replaced)
             }
@@ -184,7 +201,7 @@ impl Link {
     /// A frame was lost in this way, so the session cannot be resumed.
     pub(crate) fn handle_unreadable(&mut self, timer: &Timer, out: &mut OutputQueue) {
         self.resume = None;
-        self.handle_closed(timer, None, None, out);
+        self.handle_closed(timer, pb::Closing::default(), out);
     }
 
     pub(crate) fn handle_frame(
@@ -196,9 +213,7 @@ impl Link {
         let pb::ServerFrame { rid, push, body } = frame;
         match (&self.state, body) {
             (_, Some(Response::Closing(closing))) => {
-                let within = Duration::from_millis(closing.reconnect_within_ms.into());
-                let within = Some(within).filter(|within| !within.is_zero());
-                self.handle_closed(timer, Some(closing.code), within, out);
+                self.handle_closed(timer, closing, out);
                 None
             }
             (State::Greeting { rid: asked, .. }, Some(Response::Connected(connected)))
@@ -207,7 +222,7 @@ impl Link {
                 self.on_connected(timer, connected, out)
             }
             (State::Online(_), body) if rid == 0 => self.on_push(timer, push, body),
-            (State::Online(_), body) => self.on_response(timer, rid, body),
+            (State::Online(_), body) => self.on_response(timer, rid, body, out),
             // A refused handshake is followed by the close code.
             (_, _) => None,
         }
@@ -226,6 +241,7 @@ impl Link {
         match self.state {
             State::Dialing { deadline, .. } | State::Greeting { deadline, .. } => {
                 if timer.is_due(deadline) {
+                    self.failure = Some(Error::Unreachable);
                     self.retry(timer, None, out);
                 }
             }
@@ -258,21 +274,30 @@ impl Link {
     }
 
     /// Sends a frame that has a response, and returns its request id.
-    pub(crate) fn request(&mut self, timer: &Timer, body: Request, out: &mut OutputQueue) -> u32 {
-        let rid = self.tell(timer, body, out);
+    pub(crate) fn request(
+        &mut self,
+        timer: &Timer,
+        frame: pb::ClientFrame,
+        out: &mut OutputQueue,
+    ) -> u32 {
+        let rid = self.send(timer, frame, out);
         self.unanswered.insert(rid, timer.now.uptime);
         rid
     }
 
-    /// Sends a frame, and returns its request id.
+    /// Sends a frame for whose response nothing waits, and returns its request id.
     pub(crate) fn tell(&mut self, timer: &Timer, body: Request, out: &mut OutputQueue) -> u32 {
-        if let State::Online(session) = &mut self.state {
-            session.pacer.take(timer.now.uptime, RateClass::of(&body));
-        }
+        self.send(timer, frame_of(body), out)
+    }
 
-        self.last_rid = self.last_rid % RID_MAX + 1;
-        out.push(Output::Frame(Box::new(pb::ClientFrame { rid: self.last_rid, body: Some(body) })));
-        self.last_rid
+    /// Whether the last server remembers the keys of requests, and reports what a send has read.
+    pub(crate) const fn has_level_5(&self) -> bool {
+        self.feature_level >= LEVEL_5
+    }
+
+    /// Whether the last server keeps a request with this `as_of` away from later messages.
+    pub(crate) const fn checks_as_of(&self, as_of: u64) -> bool {
+        as_of > 0 && self.has_level_5()
     }
 
     /// The limits of the open socket.
@@ -296,6 +321,16 @@ impl Link {
         }
     }
 
+    fn send(&mut self, timer: &Timer, frame: pb::ClientFrame, out: &mut OutputQueue) -> u32 {
+        if let (State::Online(session), Some(body)) = (&mut self.state, &frame.body) {
+            session.pacer.take(timer.now.uptime, RateClass::of(body));
+        }
+
+        self.last_rid = self.last_rid % RID_MAX + 1;
+        out.push(Output::Frame(Box::new(pb::ClientFrame { rid: self.last_rid, ..frame })));
+        self.last_rid
+    }
+
     fn on_connected(
         &mut self,
         timer: &Timer,
@@ -303,11 +338,16 @@ impl Link {
         out: &mut OutputQueue,
     ) -> Option<Incoming> {
         if connected.user != self.config.user {
+            self.failure = Some(Error::Ended { reason: EndReason::WrongUser });
             self.leave_socket(State::Ended(EndReason::WrongUser), out);
             return None;
         }
 
         self.token_refusals = 0;
+        self.failure = None;
+        self.feature_level = connected.feature_level;
+        self.server_ahead_ms =
+            connected.server_time.checked_signed_diff(timer.now.unix_ms).unwrap_or(0);
         self.state = State::Online(Box::new(Session::new(timer, &connected)));
 
         let resumed = connected.resumed;
@@ -327,7 +367,13 @@ impl Link {
         body.map(Incoming::Push)
     }
 
-    fn on_response(&mut self, timer: &Timer, rid: u32, body: Option<Response>) -> Option<Incoming> {
+    fn on_response(
+        &mut self,
+        timer: &Timer,
+        rid: u32,
+        body: Option<Response>,
+        out: &mut OutputQueue,
+    ) -> Option<Incoming> {
         let State::Online(session) = &mut self.state else { return None };
         session.heard_at = timer.now.uptime;
         let sent_at = self.unanswered.remove(&rid)?;
@@ -340,9 +386,15 @@ impl Link {
             self.silence_limit = SILENCE_FIRST;
         }
 
+        let is_of_other_login =
+            matches!(&body, Some(Response::Error(error)) if error.code == code::MALFORMED_REQUEST);
         match session.renewal {
             Renewal::Sent { rid: asked, expires_at_s } if asked == rid && is_success => {
                 session.plan_renewal(timer, expires_at_s);
+            }
+            // Only a handshake tells whether the token is still this user's.
+            Renewal::Sent { rid: asked, .. } if asked == rid && is_of_other_login => {
+                self.retry(timer, None, out);
             }
             Renewal::Sent { rid: asked, .. } if asked == rid => session.retry_renewal(timer),
             _ if session.ping == Some(rid) => session.ping = None,
@@ -375,7 +427,7 @@ impl Link {
         }
 
         if is_ping_due {
-            let rid = self.request(timer, Request::Ping(pb::Ping {}), out);
+            let rid = self.request(timer, frame_of(Request::Ping(pb::Ping {})), out);
             if let State::Online(session) = &mut self.state {
                 session.ping = Some(rid);
             }
@@ -408,4 +460,9 @@ impl Link {
     const fn has_socket(&self) -> bool {
         matches!(self.state, State::Dialing { .. } | State::Greeting { .. } | State::Online(_))
     }
+}
+
+/// A frame without a key and an `as_of`.
+pub(crate) fn frame_of(body: Request) -> pb::ClientFrame {
+    pb::ClientFrame { body: Some(body), ..pb::ClientFrame::default() }
 }

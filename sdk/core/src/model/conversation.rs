@@ -23,6 +23,8 @@ pub struct Unread {
     pub badge: u64,
     /// How many conversations have some.
     pub conversations: u32,
+    /// Unread replies in the threads that the user follows. The other fields leave them out.
+    pub thread_unread: u64,
 }
 
 /// A conversation, as the user sees it.
@@ -52,7 +54,8 @@ pub struct Conversation {
     pub thread_unread: u64,
     /// Whether an unread message mentions the user.
     pub mentioned: bool,
-    /// The sequence number up to which the peer has read.
+    /// The sequence number up to which the peer has read. A reply goes by its thread's
+    /// `peer_read`.
     pub peer_read: u64,
     /// The sequence number up to which the peer has received.
     pub peer_delivered: u64,
@@ -154,7 +157,7 @@ impl Mute {
 }
 
 impl From<pb::Unread> for Unread {
-    fn from(pb::Unread { messages, badge, conversations }: pb::Unread) -> Self {
-        Self { messages, badge, conversations }
+    fn from(pb::Unread { messages, badge, conversations, thread_unread }: pb::Unread) -> Self {
+        Self { messages, badge, conversations, thread_unread }
     }
 }

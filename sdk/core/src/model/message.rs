@@ -3,10 +3,10 @@
 use super::{Attachment, Content};
 use crate::{
     pb,
-    record::{OutgoingRecord, SendOutcome},
+    record::{OutgoingRecord, SendOutcome, stripped_if_gone},
 };
 
-/// The newest messages of a conversation or of a thread.
+/// The newest messages of a conversation or of a thread, or those around one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
     /// The conversation's id.
@@ -20,6 +20,9 @@ pub struct Timeline {
     pub messages: Vec<Message>,
     /// Whether there are older messages, in the store or on the server.
     pub has_older: bool,
+    /// Whether there are newer messages, as in a timeline that was opened at an old one. It then
+    /// leaves the outbox out.
+    pub has_newer: bool,
 }
 
 /// A message, in the history or in the outbox.
@@ -138,7 +141,7 @@ pub struct Reaction {
 /// The replies to a message.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ThreadSummary {
-    /// How many were sent.
+    /// How many there are, without deleted and expired ones.
     pub replies: u32,
     /// How many the user has not read.
     pub unread: u64,
@@ -148,6 +151,19 @@ pub struct ThreadSummary {
     pub last_sender: String,
     /// Whether the user follows the thread.
     pub following: bool,
+    /// In a private conversation, the sequence number up to which the peer has read the replies.
+    pub peer_read: u64,
+}
+
+/// Who has read and received a message.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Receipts {
+    /// Those who have read it; for a reply, in its thread.
+    pub read: Vec<String>,
+    /// Those who have only received it.
+    pub delivered: Vec<String>,
+    /// The other members.
+    pub unread: Vec<String>,
 }
 
 /// The threads of a conversation.
@@ -195,6 +211,7 @@ impl Message {
     /// of it is shown.
     #[must_use]
     pub fn from_history(user: &str, conversation: &str, message: pb::Message) -> Option<Self> {
+        let message = stripped_if_gone(message);
         let content = match message.gone {
             None => message.content.into(),
             Some(gone) if gone.how() == pb::GoneHow::Recalled => Content::Recalled { by: gone.by },
@@ -272,8 +289,14 @@ impl From<pb::ThreadSummary> for ThreadSummary {
 }
 
 impl From<pb::Thread> for ThreadSummary {
-    fn from(pb::Thread { summary, unread, following, .. }: pb::Thread) -> Self {
-        Self { unread, following, ..summary.unwrap_or_default().into() }
+    fn from(pb::Thread { summary, unread, following, peer_read, .. }: pb::Thread) -> Self {
+        Self { unread, following, peer_read, ..summary.unwrap_or_default().into() }
+    }
+}
+
+impl From<pb::Receipts> for Receipts {
+    fn from(pb::Receipts { read, delivered, unread }: pb::Receipts) -> Self {
+        Self { read, delivered, unread }
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Times are Unix milliseconds. A value that this version does not know becomes `Unknown`.
 
+mod change;
 mod content;
 mod conversation;
 mod live_chat;
@@ -10,12 +11,13 @@ mod people;
 mod status;
 
 pub use self::{
+    change::{Change, EditOptions, WaitingChange},
     content::{Attachment, Content, MergedItem, Preview},
     conversation::{Conversation, ConversationList, Mute, SettingsChange, Unread},
     live_chat::{LiveChat, LiveChatState, LiveMessage},
     message::{
-        Failure, Message, Priority, Reaction, ScheduledMessage, SendOptions, SendState, Thread,
-        ThreadList, ThreadSummary, Timeline,
+        Failure, Message, Priority, Reaction, Receipts, ScheduledMessage, SendOptions, SendState,
+        Thread, ThreadList, ThreadSummary, Timeline,
     },
     people::{
         Contacts, Friend, FriendRequest, Group, GroupKind, Member, Presence, PresenceStatus,

@@ -110,6 +110,10 @@ pub struct Group {
     pub members: u32,
     /// Whether only the owner and administrators may write.
     pub muted_all: bool,
+    /// The id of its community, if it is a channel.
+    pub community: Option<String>,
+    /// Whether it is a channel that only invited members of its community are in.
+    pub is_private_channel: bool,
     /// The user's own membership.
     pub member: Option<Member>,
 }
@@ -222,6 +226,8 @@ impl From<pb::Group> for Group {
             custom: group.custom.into_iter().collect(),
             members: group.members,
             muted_all: group.muted_all,
+            community: Some(group.community).filter(|id| !id.is_empty()),
+            is_private_channel: group.private,
             member: group.member.map(Member::from),
         }
     }

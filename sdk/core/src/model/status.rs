@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Failure, Message};
+use super::{Failure, Message, WaitingChange};
 use crate::pb;
 
 /// Where the client stands.
@@ -49,10 +49,9 @@ pub enum EndReason {
 
 /// Something that happens once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "bindings cannot hold a box")]
 pub enum Event {
     /// Another user's message arrived while the client was connected. Use it for a sound; only the
-    /// views are complete, and they may get it a little later.
+    /// views and the new messages are complete, and they may get it a little later.
     MessageReceived {
         /// The message.
         message: Message,
@@ -67,6 +66,14 @@ pub enum Event {
         /// The conversation.
         conversation: String,
         /// The server's reason.
+        failure: Failure,
+    },
+    /// A change failed after its call had returned. It is undone, but a scheduled message stays
+    /// listed with its failure.
+    ChangeRefused {
+        /// The change.
+        change: WaitingChange,
+        /// Why it failed.
         failure: Failure,
     },
 }

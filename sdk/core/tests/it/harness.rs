@@ -2,7 +2,7 @@
 
 use prost::Message as _;
 use sdk_core::{
-    ChatCore, Config, Now, Output, Token,
+    ChatCore, Config, Error, Now, Output, Token,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
     record::{ConversationRecord, ProgressRecord, Stored, Write},
 };
@@ -14,7 +14,11 @@ pub(crate) struct Harness {
     pub(crate) now: Now,
     /// All but those that concern the socket.
     pub(crate) outputs: Vec<Output>,
-    unanswered: Vec<(u32, Request)>,
+    /// The feature level of the next handshake.
+    pub(crate) level: u32,
+    /// How far the server's clock is ahead of the device's.
+    pub(crate) server_ahead_ms: u64,
+    unanswered: Vec<pb::ClientFrame>,
 }
 
 impl Harness {
@@ -37,7 +41,14 @@ impl Harness {
             seed: 1,
         };
         let core = ChatCore::new(config, stored);
-        Self { core, now: Now::default(), outputs: Vec::new(), unanswered: Vec::new() }
+        Self {
+            core,
+            now: Now::default(),
+            outputs: Vec::new(),
+            level: 0,
+            server_ahead_ms: 0,
+            unanswered: Vec::new(),
+        }
     }
 
     /// Replaces the socket, if there is one.
@@ -50,6 +61,8 @@ impl Harness {
             user: "ada".into(),
             limits,
             ping_every_ms: u32::MAX,
+            feature_level: self.level,
+            server_time: self.now.unix_ms + self.server_ahead_ms,
             ..pb::Connected::default()
         };
         self.answer(|own| matches!(own, Request::Connect(_)), Response::Connected(connected));
@@ -61,8 +74,8 @@ impl Harness {
 
     pub(crate) fn answer(&mut self, fits: impl Fn(&Request) -> bool, response: Response) {
         self.run();
-        let index = self.unanswered.iter().position(|(_, request)| fits(request)).unwrap();
-        let (rid, _) = self.unanswered.remove(index);
+        let index = self.requests().position(fits).unwrap();
+        let rid = self.unanswered.remove(index).rid;
 
         let frame = pb::ServerFrame { rid, push: 0, body: Some(response) };
         self.core.handle_frame(self.now, &frame.encode_to_vec());
@@ -71,7 +84,21 @@ impl Harness {
 
     /// The requests that wait for a response.
     pub(crate) fn requests(&self) -> impl Iterator<Item = &Request> {
-        self.unanswered.iter().map(|(_, request)| request)
+        self.unanswered.iter().map(|frame| frame.body.as_ref().unwrap())
+    }
+
+    /// The frame of the first such request that waits for a response.
+    pub(crate) fn frame(&self, fits: impl Fn(&Request) -> bool) -> Option<&pb::ClientFrame> {
+        self.unanswered.iter().find(|frame| frame.body.as_ref().is_some_and(&fits))
+    }
+
+    /// The results of the application's calls.
+    pub(crate) fn results(&self) -> Vec<Result<Response, Error>> {
+        let results = self.outputs.iter().filter_map(|output| match output {
+            Output::Response { result, .. } => Some((**result).clone()),
+            _ => None,
+        });
+        results.collect()
     }
 
     pub(crate) fn writes(&self) -> impl Iterator<Item = &Write> {
@@ -89,7 +116,7 @@ impl Harness {
                     self.core.handle_token(self.now, Ok(token));
                 }
                 Output::Connect => self.core.handle_opened(self.now),
-                Output::Frame(frame) => self.unanswered.push((frame.rid, frame.body.unwrap())),
+                Output::Frame(frame) => self.unanswered.push(*frame),
                 other => self.outputs.push(other),
             }
         }

@@ -1,9 +1,11 @@
 //! The core's plain functions, and single exchanges. `sdk-simulation` tries it against the server.
 #![cfg(test)]
 
+mod changes;
 mod harness;
 mod ids;
 mod link;
+mod new_messages;
 mod notification;
 mod ranges;
 mod requests;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 fn fields() -> Value {
     json!({
         "action": "alert", "event": "message", "collapse": "T", "badge": 4, "closed": ["U"],
-        "conversation": "c:ada:bob", "sequence": 7, "count": 2,
+        "conversation": "c:ada:bob", "sequence": 7, "count": 2, "thread": 3,
         "sender": "ada", "senderName": "Ada", "text": "12",
     })
 }
@@ -29,6 +29,7 @@ fn one_push_reads_the_same_from_every_provider() {
     assert_eq!((push.conversation.as_str(), push.seq, push.count), ("c:ada:bob", Some(7), 2));
     assert_eq!([&push.title, &push.body, &push.text], ["Ada", "12 (+1 more)", "12"]);
     assert_eq!(push.closed, ["U"]);
+    assert_eq!(push.thread, Some(3));
 
     for other in [web, webhook, fcm] {
         assert_eq!(decode_push(&other.to_string()).unwrap(), push, "{other}");

@@ -18,6 +18,8 @@ pub struct Unread {
     pub messages: u64,
     pub badge: u64,
     pub conversations: u32,
+    #[uniffi(default)]
+    pub thread_unread: u64,
 }
 
 /// A conversation, as the user sees it.

@@ -1,12 +1,12 @@
 //! Messages, their content, timelines and threads.
 
 use sdk_client::model::{
-    Attachment, Content, Failure, MergedItem, Message, Preview, Priority, Reaction,
-    ScheduledMessage, SendOptions, SendState, Thread as MessageThread, ThreadList, ThreadSummary,
-    Timeline,
+    Attachment, Change, Content, EditOptions, Failure, MergedItem, Message, Preview, Priority,
+    Reaction, Receipts, ScheduledMessage, SendOptions, SendState, Thread as MessageThread,
+    ThreadList, ThreadSummary, Timeline, WaitingChange,
 };
 
-/// The newest messages of a conversation or of a thread.
+/// The newest messages of a conversation or of a thread, or those around one of them.
 #[uniffi::remote(Record)]
 pub struct Timeline {
     pub conversation: String,
@@ -14,6 +14,8 @@ pub struct Timeline {
     pub root: Option<Message>,
     pub messages: Vec<Message>,
     pub has_older: bool,
+    #[uniffi(default)]
+    pub has_newer: bool,
 }
 
 /// A message, in the history or in the outbox.
@@ -100,6 +102,47 @@ pub struct ThreadSummary {
     pub last_at: u64,
     pub last_sender: String,
     pub following: bool,
+    #[uniffi(default)]
+    pub peer_read: u64,
+}
+
+/// Who has read and received a message.
+#[uniffi::remote(Record)]
+pub struct Receipts {
+    pub read: Vec<String>,
+    pub delivered: Vec<String>,
+    pub unread: Vec<String>,
+}
+
+/// A change that the views show, and that the server does not have yet.
+#[uniffi::remote(Record)]
+pub struct WaitingChange {
+    pub id: String,
+    pub conversation: String,
+    pub change: Change,
+}
+
+/// What a user does to a message.
+#[uniffi::remote(Enum)]
+pub enum Change {
+    Edit { seq: u64, content: Content, options: EditOptions },
+    Recall { seq: u64 },
+    Hide { seq: u64 },
+    React { seq: u64, reaction: String, on: bool },
+    Pin { seq: u64, on: bool },
+    Schedule { id: String, at: u64, content: Content, options: SendOptions },
+    CancelScheduled { id: String },
+}
+
+/// The options of a message that an edit can change. What is left out stays as it is.
+#[uniffi::remote(Record)]
+pub struct EditOptions {
+    #[uniffi(default)]
+    pub mentions: Option<Vec<String>>,
+    #[uniffi(default)]
+    pub mention_all: Option<bool>,
+    #[uniffi(default)]
+    pub data: Option<String>,
 }
 
 /// The threads of a conversation.

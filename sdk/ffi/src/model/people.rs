@@ -77,6 +77,10 @@ pub struct Group {
     pub members: u32,
     pub muted_all: bool,
     pub member: Option<Member>,
+    #[uniffi(default)]
+    pub community: Option<String>,
+    #[uniffi(default)]
+    pub is_private_channel: bool,
 }
 
 /// The kinds of groups (docs/chat/groups.md).

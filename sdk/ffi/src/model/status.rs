@@ -4,7 +4,7 @@ use sdk_client::{
     Notification as PushNotification, NotificationAction, NotificationCall,
     model::{
         Call, CallState, Connection, Content, EndReason, Event, Failure, LiveChat, LiveChatState,
-        LiveMessage, Message, Priority, Status,
+        LiveMessage, Message, Priority, Status, WaitingChange,
     },
 };
 
@@ -41,6 +41,7 @@ pub enum Event {
     MessageReceived { message: Message },
     CallChanged { call: Call },
     SettingsRefused { conversation: String, failure: Failure },
+    ChangeRefused { change: WaitingChange, failure: Failure },
 }
 
 /// The call of a conversation (docs/chat/calls.md).
@@ -116,6 +117,8 @@ pub struct PushNotification {
     pub group_name: String,
     pub text: String,
     pub call: Option<NotificationCall>,
+    #[uniffi(default)]
+    pub thread: Option<u64>,
 }
 
 /// What to do with a push notification.

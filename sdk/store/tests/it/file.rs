@@ -2,7 +2,11 @@
 
 use std::{fs, path::PathBuf};
 
-use sdk_core::{pb, record::Write};
+use prost::Message as _;
+use sdk_core::{
+    pb,
+    record::{ProgressRecord, Write},
+};
 use sdk_store::{Store, StoreError};
 use tempfile::TempDir;
 
@@ -66,6 +70,54 @@ fn the_cache_of_another_version_is_dropped_and_the_outbox_kept() {
     drop(newer);
 
     assert_eq!(shown(&account.open().unwrap()), ["waiting"]);
+}
+
+/// A recalled message as 0.3.0 sends and stores it.
+fn recalled_with_data(seq: u64) -> pb::Message {
+    let options = Some(pb::Options { data: SECRET.to_owned(), ..Default::default() });
+    pb::Message { options, ..gone(seq, pb::GoneHow::Recalled) }
+}
+
+#[test]
+fn the_file_of_release_0_3_opens_whole_and_loses_what_removed_messages_had_kept() {
+    let account = Account { folder: TempDir::new().unwrap() };
+    let last = Some(recalled_with_data(2));
+    let state = pb::Conversation { head: 2, thread_unread: 4, last, ..state(CHAT) };
+    let Write::Conversation(row) = conversation(state, &[(1, 2)]) else { panic!() };
+    let Write::Outgoing(waiting) = outgoing(1, "waiting", None) else { panic!() };
+    let progress = ProgressRecord { position: Some(pb::Sync::default()), ..Default::default() };
+
+    let released = rusqlite::Connection::open(account.path()).unwrap();
+    released.execute_batch(include_str!("released/0.3.0.sql")).unwrap();
+    let insert = |table: &str, values: &str, record: Vec<u8>| {
+        released.execute(&format!("INSERT INTO {table} VALUES ({values}, ?)"), [record]).unwrap();
+    };
+    insert("singletons", "'progress'", progress.encode_to_vec());
+    insert("conversations", "'c:ada:bob', 1, 0, 0, 0, 0, 0, 1, NULL, NULL", row.encode_to_vec());
+    insert("outgoing", "x'01', 'c:ada:bob', 1", waiting.encode_to_vec());
+    let cached = message(1, "cached").encode_to_vec();
+    insert("messages", "1, 'c:ada:bob', 1, 0, 0, 0, NULL, 1, 'folded otherwise', NULL", cached);
+    let recalled = recalled_with_data(2).encode_to_vec();
+    insert("messages", "2, 'c:ada:bob', 2, 0, 1, 0, NULL, 1, '', NULL", recalled);
+    drop(released);
+    assert!(account.holds(SECRET));
+
+    for _start in 0..2 {
+        let store = account.open().unwrap();
+        assert_eq!(shown(&store), ["cached", "", "waiting"]);
+        assert_eq!(store.load().unwrap().progress, progress);
+        assert_eq!(store.unread(0).unwrap().thread_unread, 4);
+        assert_eq!(store.search("cached", None, 9).unwrap().len(), 1);
+        assert!(!account.holds(SECRET));
+    }
+}
+
+#[test]
+fn nothing_of_a_removed_message_is_stored_although_the_server_sends_it() {
+    let state = pb::Conversation { last: Some(recalled_with_data(1)), ..state(CHAT) };
+    let (account, _store) =
+        Account::with(&[conversation(state, &[(1, 1)]), messages([recalled_with_data(1)])]);
+    assert!(!account.holds(SECRET));
 }
 
 #[test]

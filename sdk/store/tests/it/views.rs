@@ -13,7 +13,8 @@ use crate::fixtures::{
 
 #[test]
 fn the_list_has_pinned_ones_first_and_the_total_of_all_listed() {
-    let row = |id, active_at| pb::Conversation { active_at, unread: 2, ..state(id) };
+    let row =
+        |id, active_at| pb::Conversation { active_at, unread: 2, thread_unread: 1, ..state(id) };
     let mut store = store_with(&[
         conversation(pb::Conversation { pinned: true, ..row("g:pinned", 1) }, &[]),
         conversation(pb::Conversation { muted_until: u64::MAX, ..row("g:old", 2) }, &[]),
@@ -24,7 +25,7 @@ fn the_list_has_pinned_ones_first_and_the_total_of_all_listed() {
     let list = store.conversations(2, 49).unwrap();
     let ids: Vec<&str> = list.conversations.iter().map(|row| row.id.as_str()).collect();
     assert_eq!((ids, list.has_more), (vec!["g:pinned", "g:new"], true));
-    assert_eq!(list.unread, Unread { messages: 6, badge: 2, conversations: 3 });
+    assert_eq!(list.unread, Unread { messages: 6, badge: 2, conversations: 3, thread_unread: 3 });
     assert_eq!(store.unread(50).unwrap().badge, 4);
     assert!(!store.conversations(3, 0).unwrap().has_more);
 
@@ -53,6 +54,21 @@ fn a_timeline_shows_only_covered_messages_and_marks_gaps() {
 fn a_timeline_has_older_messages_that_only_the_server_has() {
     let store = store_with(&[chat(&[(5, 5)]), messages([message(5, "five")])]);
     assert!(store.timeline(CHAT, None, 50).unwrap().has_older);
+}
+
+#[test]
+fn a_timeline_at_a_message_ends_at_gaps_and_has_the_outbox_only_at_the_end() {
+    let all = (1..=9).map(|seq| message(seq, &seq.to_string()));
+    let store = store_with(&[chat(&[(2, 5), (8, 9)]), messages(all), outgoing(1, "waiting", None)]);
+    let at = |seq, count| {
+        let timeline = store.timeline_at(CHAT, seq, count, count).unwrap();
+        (texts(&timeline.messages).join(" "), timeline.has_older, timeline.has_newer)
+    };
+
+    assert_eq!(at(3, 1), ("3 4".to_owned(), true, true));
+    assert_eq!(at(3, 9), ("2 3 4 5".to_owned(), true, true));
+    assert_eq!(at(6, 9), (String::new(), true, true));
+    assert_eq!(at(8, 9), ("8 9 waiting".to_owned(), true, false));
 }
 
 #[test]
@@ -96,6 +112,7 @@ fn replies_show_only_in_their_thread() {
     let replies = store.timeline(CHAT, Some(1), 50).unwrap();
     assert_eq!(shown(&store), ["root"]);
     assert_eq!(texts(&replies.messages), ["reply"]);
+    assert_eq!(store.timeline_at(CHAT, 2, 9, 9).unwrap(), replies);
     assert_eq!(replies.root.unwrap().thread.unwrap().unread, 1);
 
     store.commit(&[Write::ReadThread { conversation: CHAT.to_owned(), root: 1 }]).unwrap();

@@ -43,11 +43,20 @@ extension TimelineView: ChatView { public typealias Element = Timeline }
 extension ThreadsView: ChatView { public typealias Element = ThreadList }
 extension ContactsView: ChatView { public typealias Element = Contacts }
 extension ScheduledView: ChatView { public typealias Element = [ScheduledMessage] }
+extension WaitingChangesView: ChatView { public typealias Element = [WaitingChange] }
 extension ProfileView: ChatView { public typealias Element = Profile? }
 extension GroupView: ChatView { public typealias Element = ChatGroup? }
 extension PresenceView: ChatView { public typealias Element = [Presence] }
 extension TypingView: ChatView { public typealias Element = [String] }
 extension LiveChatView: ChatView { public typealias Element = LiveChat }
+
+extension MessageStream: AsyncSequence {
+    public typealias Element = Message
+
+    public func makeAsyncIterator() -> ChatViewIterator<Message> {
+        ChatViewIterator(nextValue: { try await self.next() }, stop: { self.stop() })
+    }
+}
 
 extension EventStream: AsyncSequence {
     public typealias Element = Event

@@ -34,6 +34,9 @@ class ChatClient private constructor(private val client: NativeClient) :
     /** What happens while it is collected, such as a message that arrives. */
     fun events(): Flow<Event> = observe({ watchEvents() }) { next() }
 
+    /** Each message of other users once, also those that came while the client was closed. */
+    fun newMessages(): Flow<Message> = observe({ watchNewMessages() }) { next() }
+
     /** The connection, and whether the lists have caught up. */
     fun status(): Flow<Status> = observe({ watchStatus() }) { next() }
 
@@ -48,6 +51,9 @@ class ChatClient private constructor(private val client: NativeClient) :
 
     /** The user's scheduled messages. */
     fun scheduled(): Flow<List<ScheduledMessage>> = observe({ watchScheduled() }) { next() }
+
+    /** The edits, recalls, reactions, pins and schedules that wait for the server. */
+    fun waitingChanges(): Flow<List<WaitingChange>> = observe({ watchWaitingChanges() }) { next() }
 
     /** A user's profile, once it is known. */
     fun profile(user: String): Flow<Profile?> = observe({ watchProfile(user) }) { next() }
@@ -68,19 +74,25 @@ class ChatClient private constructor(private val client: NativeClient) :
     /** The top of the list of conversations. */
     suspend fun conversations(count: UInt = PAGE): PagedList<ConversationList> {
         val view = watchConversations(count)
-        return paged(view, view.current(), view::loadMore) { next() }
+        return paged(view, view.current(), view::loadMore, view::loadNewer) { next() }
     }
 
     /** The newest messages of a conversation, or of one of its threads. */
     suspend fun timeline(conversation: String, thread: ULong? = null, count: UInt = PAGE): PagedList<Timeline> {
         val view = watchTimeline(conversation, thread, count)
-        return paged(view, view.current(), view::loadMore) { next() }
+        return paged(view, view.current(), view::loadMore, view::loadNewer) { next() }
+    }
+
+    /** The messages around one, such as a search hit, a quote or a pin. Those of a reply are its thread's. */
+    suspend fun timelineAt(conversation: String, seq: ULong, count: UInt = PAGE): PagedList<Timeline> {
+        val view = watchTimelineAt(conversation, seq, count)
+        return paged(view, view.current(), view::loadMore, view::loadNewer) { next() }
     }
 
     /** The threads of a conversation. */
     suspend fun threads(conversation: String, count: UInt = PAGE): PagedList<ThreadList> {
         val view = watchThreads(conversation, count)
-        return paged(view, view.current(), view::loadMore) { next() }
+        return paged(view, view.current(), view::loadMore, view::loadNewer) { next() }
     }
 
     /** Blocks until the store is closed, which may take seconds. On a main thread, call [shutDown] instead. */
@@ -93,6 +105,7 @@ class ChatClient private constructor(private val client: NativeClient) :
         view: V,
         first: T,
         loadMore: suspend (UInt) -> Unit,
+        loadNewer: suspend (UInt) -> Unit,
         next: suspend V.() -> T,
     ): PagedList<T> {
         val state = MutableStateFlow(first)
@@ -100,7 +113,7 @@ class ChatClient private constructor(private val client: NativeClient) :
 
         // A job that is cancelled before it starts runs none of its code.
         updates.invokeOnCompletion { view.close() }
-        return PagedList(state.asStateFlow(), loadMore, updates)
+        return PagedList(state.asStateFlow(), loadMore, loadNewer, updates)
     }
 }
 
@@ -109,12 +122,19 @@ class PagedList<T> internal constructor(
     /** The latest value. */
     val state: StateFlow<T>,
     private val extend: suspend (UInt) -> Unit,
+    private val extendNewer: suspend (UInt) -> Unit,
     private val updates: Job,
 ) : AutoCloseable {
     /** Makes the list longer. */
     suspend fun loadMore(count: UInt = PAGE) {
         if (!updates.isActive) throw ChatException.Closed()
         extend(count)
+    }
+
+    /** Adds newer messages to a timeline that was opened at one. */
+    suspend fun loadNewer(count: UInt = PAGE) {
+        if (!updates.isActive) throw ChatException.Closed()
+        extendNewer(count)
     }
 
     override fun close() = updates.cancel()
