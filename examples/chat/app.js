@@ -48,7 +48,10 @@ async function createGroup(name, members) {
 function drawState() {
   byId("login").hidden = true;
   byId("chat").hidden = false;
-  byId("status").textContent = `${client.user}: ${client.state.reason ?? client.state.kind}`;
+
+  const { kind, reason, failure } = client.state;
+  const cause = failure === undefined ? "" : ` (${failure.message})`;
+  byId("status").textContent = `${client.user}: ${reason ?? kind}${cause}`;
 }
 
 function drawConversations() {

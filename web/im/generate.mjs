@@ -9,7 +9,7 @@ import protobuf from "protobufjs";
 
 const SCHEMA = fileURLToPath(new URL("../../im/schema/", import.meta.url));
 const OUT = fileURLToPath(new URL("src/schema/", import.meta.url));
-const FILES = ["model", "request", "im", "files", "push"];
+const FILES = ["gifts", "model", "request", "im", "files", "push"];
 /** The types that the client uses. What they refer to is written too. */
 const ROOTS = ["ClientFrame", "ServerFrame", "FileList", "PushTargetSpec", "PushTargets"];
 /** JSON omits default values, so a field is optional unless the server never leaves it at its default. */

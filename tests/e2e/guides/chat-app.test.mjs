@@ -211,12 +211,17 @@ scenario("the echo bot of the client's README answers", shared, async ({ later }
   await shell(createAccount, node);
   const entries = `"${ROOT}/web/im/src/index.ts" "${ROOT}/web/im/src/node.ts"`;
   await shell(`"${ESBUILD}" ${entries} --bundle --format=esm --platform=node --outdir=im --out-extension:.js=.mjs`, node);
-  later(await startProgram(node, "echo.mjs", code.replace("@stoa/im/node", "./im/node.mjs").replace("@stoa/im", "./im/index.mjs")));
 
   await enroll(node, ["hal"]);
   const hal = later(await Chatter.connect(node, "hal"));
-  await hal.send("echo", "hello");
-  assert.deepEqual((await hal.has("c:echo:hal", 2)).map(words), ["hello", "You said: hello"]);
+  for (const waiting of ["one", "two"]) await hal.send("echo", waiting);
+  later(await startProgram(node, "echo.mjs", code.replace("@stoa/im/node", "./im/node.mjs").replace("@stoa/im", "./im/index.mjs")));
+  await hal.has("c:echo:hal", 4);
+
+  await hal.send("echo", "three", { options: { thread: 1 } });
+  const said = await hal.has("c:echo:hal", 6);
+  assert.deepEqual(said.map(words), ["one", "two", "You said: one", "You said: two", "three", "You said: three"]);
+  assert.equal(Number(said.at(-1).options.thread), 1);
 });
 
 scenario("the back end of the callbacks' page refuses spam", {}, async ({ later }) => {

@@ -1,7 +1,7 @@
 // REST calls for sign-up, login and token refresh.
 
 import type { Host } from "./host.js";
-import type { TokenSource } from "./link.js";
+import { claimsOf, type TokenSource } from "./tokens.js";
 import { long, type Long } from "./wire.js";
 
 /** A login of this device. Persist it to survive a reload. */
@@ -108,11 +108,14 @@ export async function refresh(host: Host, origin: string, login: LogIn): Promise
 /** Access tokens from the stored login, refreshed when they expire. */
 export function tokensOf(host: Host, origin: string, keeper: Keeper): TokenSource {
   let given = "";
+  // Without it, a clock that is far ahead would have every token refreshed before its first use.
+  let clockAheadMs = 0;
   const next = async (fresh: boolean) => {
     const login = keeper.get();
     if (login === undefined) return undefined;
     const stale = fresh && login.accessToken === given;
-    const current = stale || login.accessExpiresAt < host.now() + SPARE_MS ? await renewed(host, origin, login, keeper) : login;
+    const current = stale || login.accessExpiresAt < host.now() - clockAheadMs + SPARE_MS ? await renewed(host, origin, login, keeper) : login;
+    if (current !== undefined && current !== login) clockAheadMs = host.now() - (claimsOf(current.accessToken).issuedAt ?? host.now());
     given = current?.accessToken ?? "";
     return current && { token: current.accessToken, device: current.device };
   };

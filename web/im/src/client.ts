@@ -4,21 +4,28 @@ import type { Calls } from "./calls.js";
 import { Directory } from "./directory.js";
 import type { EventName } from "./events.js";
 import type { Files } from "./files/files.js";
-import { newCmid, privateConversation } from "./ids.js";
+import { newKey, privateConversation } from "./ids.js";
 import type { LinkState } from "./link.js";
+import { removePushTarget } from "./logout.js";
 import { type ClientOptions, Model } from "./model.js";
+import { PersonalData } from "./personal_data.js";
 import { PushTargets } from "./push_targets.js";
 import type { Rest } from "./rest.js";
+import type { EditOptions } from "./schema/request.js";
 import { type Found, searchLocally } from "./search.js";
+import type { Changes } from "./state/changes.js";
 import type { Conversation, Outgoing } from "./state/conversation.js";
 import type { LiveChats } from "./state/live.js";
+import { type Message, readMessage } from "./state/log.js";
 import type { Profiles } from "./state/profiles.js";
+import type { MessageReceipts } from "./state/receipts.js";
 import type { Roster } from "./state/roster.js";
 import type { Scheduled } from "./state/scheduled.js";
 import type { Settings } from "./state/settings.js";
 import type { Threads } from "./state/threads.js";
+import type { Store } from "./store/store.js";
 import { SharedSocket } from "./tabs/browser.js";
-import type { Body, Content, Group, Member, Options, ReportReason, RequestFields, RequestName, Responses, Status } from "./wire.js";
+import type { Body, Content, Group, Long, Member, Options, ReportReason, RequestFields, RequestName, Responses, Status } from "./wire.js";
 
 export type { ClientOptions };
 
@@ -33,11 +40,15 @@ export class Client {
   readonly settings: Settings;
   readonly threads: Threads;
   readonly scheduled: Scheduled;
+  /** The user's changes that wait for the server. */
+  readonly changes: Changes;
   readonly live: LiveChats;
   readonly files: Files;
   readonly calls: Calls;
   readonly directory: Directory;
   readonly pushTargets: PushTargets;
+  /** The export and the erasure of what the server has of the user. */
+  readonly personalData: PersonalData;
   /** The REST API, for what has no method here and no frame on the socket. */
   readonly rest: Rest;
   /** Groups that were asked for, by id. */
@@ -46,15 +57,19 @@ export class Client {
   readonly restored: Promise<void>;
   private readonly model: Model;
   private readonly shared: SharedSocket | undefined;
+  private readonly store: Store | undefined;
+  /** Present while it follows what other tabs do to the store. */
+  private unwatchStore: (() => void) | undefined;
   private isRestored: boolean;
   /** Whether `start` was called last, and not `suspend` or `close`. */
   private isStarted = false;
 
   constructor(options: ClientOptions) {
-    this.shared = options.shareTabs === true ? new SharedSocket(options.host, options.user, () => this.start()) : undefined;
+    this.shared = options.shareTabs === true ? new SharedSocket(options.host, options.user, () => this.start(), () => this.loggedOutElsewhere()) : undefined;
     const model = new Model({ ...options, host: this.shared?.host ?? options.host });
 
     this.model = model;
+    this.store = options.store;
     this.user = options.user;
     this.conversations = model.conversations.all;
     this.roster = model.roster;
@@ -62,6 +77,7 @@ export class Client {
     this.settings = model.settings;
     this.threads = model.threads;
     this.scheduled = model.scheduled;
+    this.changes = model.changes;
     this.live = model.live;
     this.files = model.files;
     this.calls = model.calls;
@@ -69,11 +85,14 @@ export class Client {
     this.groups = model.groups;
     this.directory = new Directory(model.rest);
     this.pushTargets = new PushTargets(model.rest);
+    this.personalData = new PersonalData(model.rest, model.origin, options.user);
 
     // A client that was replaced leaves the cache to the one that replaced it.
     this.on("state", () => {
       if (this.state.kind !== "ended" || !this.isStarted) return;
       this.isStarted = false;
+      // The other tabs would wait for this one's socket. Those that were replaced with it must not connect again.
+      if (this.state.reason !== "replaced") this.shared?.leave();
       // The next operation on the store reports a failure.
       model.context.storage.suspend().catch(() => {});
     });
@@ -106,15 +125,23 @@ export class Client {
     return this.model.context.storage.failure;
   }
 
-  /** Listens to changes; what is returned ends it. */
-  on(name: EventName, listener: (id: string) => void): () => void {
-    return this.model.events.on(name, listener);
+  /**
+   * Listens to changes; what is returned ends it. The event `message` has each new message of others once, with replies
+   * in threads, and with those that came while the client was away.
+   */
+  on(name: "message", listener: (id: string, message: Message) => void): () => void;
+  on(name: EventName, listener: (id: string) => void): () => void;
+  on(name: EventName | "message", listener: (id: string, message: Message) => void): () => void {
+    const end = this.model.events.on(name, listener);
+    if (name === "message") this.model.arrivals.lookAtAll();
+    return end;
   }
 
   /** Connects, and stays connected until `suspend` or `close`. */
   start(): void {
     const { link, context } = this.model;
     if (!this.isStarted) context.storage.open((hasClaim) => void this.takeOverStore(hasClaim));
+    this.unwatchStore ??= this.store?.watchOthers?.((news) => (news === "erased" ? this.loggedOutElsewhere() : this.model.adopt()));
     this.isStarted = true;
 
     if (!this.isRestored) return;
@@ -145,10 +172,10 @@ export class Client {
   resume(): void {
     if (this.state.kind === "suspended") this.start();
     else this.shared?.tabs?.check();
-    this.model.outbox.adopt();
+    this.model.adopt();
   }
 
-  /** Disconnects at once, and resolves when the store has everything. Unsent messages stay there for the next start. */
+  /** Disconnects at once, and resolves when the store has everything. What is unsent stays there for the next start. */
   async close(): Promise<void> {
     this.stop();
     // Messages may be waiting to be stored behind those of an earlier run.
@@ -156,10 +183,17 @@ export class Client {
     if (!this.isStarted) await this.model.context.storage.close();
   }
 
-  /** Closes the client and erases its store, with any unsent messages. Call it when the user logs out. */
-  erase(): Promise<void> {
+  /**
+   * Logs out: closes the client and those of other tabs, erases the store with all that is unsent, and removes the
+   * device's push target. Unless `isPushTargetRemoved`, the server was not told, and may go on pushing to the device.
+   */
+  async erase(): Promise<{ isPushTargetRemoved: boolean }> {
+    const { context, origin, tokens, lastAccess } = this.model;
     this.stop();
-    return this.model.context.storage.erase();
+    this.shared?.logOut();
+
+    const [isPushTargetRemoved] = await Promise.all([removePushTarget(context.host, origin, tokens, lastAccess), context.storage.erase()]);
+    return { isPushTargetRemoved };
   }
 
   /** Makes any request of the schema, such as `request("groupJoin", { group })`. */
@@ -179,7 +213,7 @@ export class Client {
 
   /** Messages not read, in all listed conversations that are not muted. */
   unread(): number {
-    return this.model.conversations.listed().reduce((sum, one) => sum + (this.muted(one.id) ? 0 : one.unread), 0);
+    return this.model.conversations.listed().reduce((sum, { id, listed, unread }) => sum + (listed && !this.muted(id) ? unread : 0), 0);
   }
 
   /** A display name: the user's own remark, else the profile name, else the id. */
@@ -192,12 +226,12 @@ export class Client {
   }
 
   muted(id: string): boolean {
-    return this.conversation(id).mutedUntil > this.model.context.host.now();
+    return this.conversation(id).mutedUntil > this.model.context.serverNow();
   }
 
   /** A conversation; one that has not begun is empty. */
   conversation(id: string): Conversation {
-    return this.model.conversations.get(id);
+    return this.model.conversations.peek(id);
   }
 
   privateWith(user: string): Conversation {
@@ -206,15 +240,18 @@ export class Client {
 
   /** Keeps the messages of a conversation here until `leave`. Stored ones show at once; it resolves with the newest. */
   async enter(id: string): Promise<void> {
-    const { history } = this.model;
-    const conversation = this.conversation(id);
-    if (conversation.peer !== undefined) {
-      void this.roster.watch([conversation.peer]);
-      this.profiles.want(conversation.peer);
-    }
+    const conversation = this.toShow(id);
+    await this.model.history.enter(conversation);
+    await this.model.receipts.fetchCursors(conversation);
+  }
 
-    await history.enter(conversation);
-    if (conversation.head > 0) await history.cursors(conversation);
+  /**
+   * As `enter`, but with the messages around a search hit, a quote or a pin. It resolves with that message, if the user
+   * can see it. `older` and `newer` add pages, and `enter` goes back to the newest.
+   */
+  jump(id: string, seq: Long): Promise<Message | undefined> {
+    if (!this.model.conversations.open.has(id)) this.model.receipts.stale.add(id);
+    return this.model.history.jump(this.toShow(id), Number(seq));
   }
 
   /** The conversation is not shown any more. */
@@ -226,6 +263,11 @@ export class Client {
   /** Adds a page of older messages; false when there are none, or no room for more. */
   older(id: string): Promise<boolean> {
     return this.model.history.older(this.conversation(id));
+  }
+
+  /** Adds a page of newer messages after a `jump`, with some of `timeline(root)`; false when the newest is here. */
+  newer(id: string, root?: number): Promise<boolean> {
+    return this.model.history.newer(this.conversation(id), root);
   }
 
   /**
@@ -254,9 +296,9 @@ export class Client {
     await this.model.outbox.settled(cmid);
   }
 
-  /** Gives up a message that was refused, or whose file is still being uploaded. */
-  discard(_id: string, cmid: string): void {
-    this.model.outbox.discard(cmid);
+  /** Gives up a message that waits or was refused. False if the server may have it: it then appears as any other. */
+  discard(_id: string, cmid: string): boolean {
+    return this.model.outbox.discard(cmid);
   }
 
   /** Everything here was read, except the replies in threads. */
@@ -266,8 +308,19 @@ export class Client {
 
   /** Finds the messages on this device that contain all of the words, the newest first. It needs no network. */
   search(words: string, id?: string): Promise<Found[]> {
-    const { context, history } = this.model;
-    return searchLocally(context.archive, [...this.conversations.values()], words, id, history.expiry.now());
+    const { context } = this.model;
+    return searchLocally(context.archive, [...this.conversations.values()], words, id, context.serverNow());
+  }
+
+  /** A page of the server's search, the newest first. While there is a `next`, pass it as `after` to search on. */
+  async searchServer(words: string, fields: Omit<RequestFields<"search">, "words"> = {}): Promise<{ found: Found[]; next: string }> {
+    const { messages = [], next = "" } = await this.request("search", { ...fields, words });
+    return { found: messages.map(({ conversation, message }) => ({ conversation, message: readMessage(message) })), next };
+  }
+
+  /** Asks who has read and received a message. A reply is read in its thread. */
+  receipts(id: string, seq: Long): Promise<MessageReceipts> {
+    return this.model.receipts.of(id, Number(seq));
   }
 
   /** Reports that the user is typing, or has stopped. Call it on every key; it is sent every 4 s. */
@@ -280,30 +333,37 @@ export class Client {
     return this.model.typing.writing(id);
   }
 
-  async edit(id: string, seq: number, content: Content): Promise<void> {
-    await this.request("edit", { conversation: id, seq: String(seq), content });
-    await this.revise(id);
+  /** Like the four after it, this shows at once, waits in the store, and resolves when the server has it. */
+  edit(id: string, seq: Long, content: Content, options?: EditOptions): Promise<void> {
+    return this.changes.make(id, { kind: "edit", seq: Number(seq), content, options });
   }
 
-  async recall(id: string, seq: number): Promise<void> {
-    await this.request("withdraw", { conversation: id, seq: String(seq), how: "GONE_HOW_RECALLED" });
-    await this.revise(id);
+  recall(id: string, seq: Long): Promise<void> {
+    return this.changes.make(id, { kind: "recall", seq: Number(seq) });
   }
 
   /** Deletes a message for the user alone. */
-  async hide(id: string, seq: number): Promise<void> {
-    await this.request("hideMessages", { conversation: id, seqs: [String(seq)] });
-    this.model.conversations.hide(id, seq);
+  hide(id: string, seq: Long): Promise<void> {
+    return this.changes.make(id, { kind: "hide", seq: Number(seq) });
   }
 
-  async react(id: string, seq: number, reaction: string, remove = false): Promise<void> {
-    await this.request("react", { conversation: id, seq: String(seq), reaction, remove });
-    await this.revise(id);
+  react(id: string, seq: Long, reaction: string, remove = false): Promise<void> {
+    return this.changes.make(id, { kind: "react", seq: Number(seq), reaction, on: !remove });
+  }
+
+  /** Pins a message for all members, or no longer. */
+  pin(id: string, seq: Long, on = true): Promise<void> {
+    return this.changes.make(id, { kind: "pin", seq: Number(seq), on });
   }
 
   /** Reports another user's message to the moderators. */
-  async report(id: string, seq: number, reason: ReportReason, comment = ""): Promise<void> {
+  async report(id: string, seq: Long, reason: ReportReason, comment = ""): Promise<void> {
     await this.rest.ask("POST", "/reports", { conversation: id, seq: String(seq), reason, comment });
+  }
+
+  /** Reports another user to the moderators, who get the profile as this user sees it now. */
+  async reportUser(user: string, reason: ReportReason, comment = ""): Promise<void> {
+    await this.rest.ask("POST", "/reports", { user, reason, comment });
   }
 
   /** Sets the user's own name. */
@@ -316,8 +376,11 @@ export class Client {
   async createGroup(name: string, members: string[], kind = "GROUP_KIND_PRIVATE"): Promise<string> {
     const group = await this.model.link.ask<Group>({ groupCreate: { kind, name, members, key: this.newCmid() } }, true);
     this.groups.set(group.id, group);
-    this.conversation(group.conversation).title = group.name ?? "";
-    this.model.sync.soon();
+
+    const conversation = this.model.conversations.get(group.conversation);
+    conversation.title = group.name ?? "";
+    conversation.confirm({ listed: true });
+    this.model.conversations.stale.add(conversation.id);
     return group.conversation;
   }
 
@@ -345,21 +408,29 @@ export class Client {
 
   private async takeOverStore(hasClaim: () => boolean): Promise<void> {
     await this.model.cache.takeOver(hasClaim);
-    if (hasClaim()) this.model.outbox.adopt();
+    if (hasClaim()) this.model.adopt();
   }
 
-  private stop(): void {
+  private stop(reason?: "loggedOut"): void {
     this.isStarted = false;
-    this.model.end();
+    this.unwatchStore?.();
+    this.unwatchStore = undefined;
+    this.model.end(reason);
     this.shared?.leave();
   }
 
+  /** Another tab has called `erase`. The store is closed first, so that nothing fills it again. */
+  private loggedOutElsewhere(): void {
+    this.model.context.storage.close().catch(() => {});
+    this.stop("loggedOut");
+  }
+
   private newCmid(): string {
-    return newCmid(this.model.context.host.now());
+    return newKey(this.model.context.host);
   }
 
   private async addOutgoing(id: string, fields: Omit<Outgoing, "at" | "failure">, blob?: Blob): Promise<Outgoing> {
-    const outgoing = { ...fields, at: this.model.context.host.now(), failure: undefined };
+    const outgoing = { ...fields, at: this.model.context.serverNow(), failure: undefined };
     this.model.typing.sent(id);
 
     // The outbox of an earlier run goes first.
@@ -368,10 +439,13 @@ export class Client {
     return outgoing;
   }
 
-  /** Fetches what was changed: the messages here, or the last one. */
-  private async revise(id: string): Promise<void> {
-    const conversation = this.conversation(id);
-    if (conversation.log === undefined) this.model.conversations.stale.add(id);
-    await this.model.history.revise(conversation);
+  /** A conversation that is about to be shown, with what its head needs. */
+  private toShow(id: string): Conversation {
+    const conversation = this.model.conversations.get(id);
+    if (conversation.peer !== undefined) {
+      void this.roster.watch([conversation.peer]);
+      this.profiles.want(conversation.peer);
+    }
+    return conversation;
   }
 }

@@ -1,5 +1,7 @@
 // Platform interface of the client, which tests replace.
 
+import type { Transport } from "./files/transport.js";
+
 /** A node gives a request up after 30 s, so one that has not answered by now never will. */
 const ANSWER_MS = 35_000;
 
@@ -22,6 +24,36 @@ export interface Host {
   random(): number;
   /** Calls `work` once after `ms`; what is returned prevents it. */
   after(ms: number, work: () => void): () => void;
+  /** The bytes of ids and idempotency keys, which must not repeat. Absent: those of `crypto`. */
+  randomBytes?(count: number): Uint8Array;
+  /** The HTTP of uploads. Absent: the platform's. */
+  transport?: Transport;
+}
+
+/** The same host with other sockets. */
+export function withSockets(host: Host, socket: Host["socket"]): Host {
+  return {
+    fetch: (url, init) => host.fetch(url, init),
+    now: () => host.now(),
+    random: () => host.random(),
+    after: (ms, work) => host.after(ms, work),
+    randomBytes: host.randomBytes?.bind(host),
+    transport: host.transport?.bind(host),
+    socket,
+  };
+}
+
+/** `setTimeout` fires at once if it is given more. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
+
+/** As `host.after`, for a delay that comes from a token or from the server, and so may have any size. */
+export function afterAnyDelay(host: Host, ms: number, work: () => void): () => void {
+  let cancel: () => void;
+  const wait = (left: number): void => {
+    cancel = left > TIMER_MAX_MS ? host.after(TIMER_MAX_MS, () => wait(left - TIMER_MAX_MS)) : host.after(left > 0 ? left : 0, work);
+  };
+  wait(ms);
+  return () => cancel();
 }
 
 type SocketClass = new (url: string, protocol: string) => unknown;

@@ -1,12 +1,18 @@
 // Client message ids and conversation ids.
 
+import type { Host } from "./host.js";
+
 /** A new name for a message: a UUID of version 7, as proto3 JSON has bytes. */
-export function newCmid(now: number): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(16));
+export function newCmid(now: number, bytes: Uint8Array = crypto.getRandomValues(new Uint8Array(16))): string {
   for (let index = 0; index < 6; index += 1) bytes[index] = Math.floor(now / 256 ** (5 - index)) % 256;
   bytes[6] = 0x70 | ((bytes[6] ?? 0) & 0x0f);
   bytes[8] = 0x80 | ((bytes[8] ?? 0) & 0x3f);
   return btoa(String.fromCharCode(...bytes));
+}
+
+/** A new `cmid` or idempotency key, by the host's clock and chance. */
+export function newKey(host: Host): string {
+  return newCmid(host.now(), host.randomBytes?.(16));
 }
 
 /** The private conversation of two users. */

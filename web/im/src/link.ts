@@ -1,8 +1,14 @@
 // Chat socket connection: connect, resume, reconnect, requests and responses.
 
-import { jitter, type Host, type SocketLike } from "./host.js";
+import { afterAnyDelay, jitter, type Host, type SocketLike } from "./host.js";
+import { newKey } from "./ids.js";
 import { RateLimits } from "./rates.js";
+import { repetitionOf, withKey } from "./repetition.js";
+import { ended, outcomeUnknown, refusal, RequestError, tooMuch } from "./request_error.js";
+import { type Access, claimsOf, type TokenSource } from "./tokens.js";
 import { long, type Body, type Closing, type Connected, type Push, type ServerFrame, type WireError } from "./wire.js";
+
+export { RequestError, type TokenSource };
 
 const PROTOCOL = "stoa.im.v1.json";
 const ACK_EVERY_PUSHES = 50;
@@ -22,9 +28,11 @@ const REQUEST_TOO_LARGE = 1011;
 const RETRY_MIN_MS = 200;
 /** How often a refused request is repeated when the server invites to; messages are repeated for ever. */
 const REPEATS_MAX = 5;
-/** Tokens are renewed this long before they end. */
+/** Tokens are renewed this long before they end, and short ones after half of the time that is left. */
 const RENEW_EARLY_MS = 60_000;
-const RENEW_MIN_MS = 10_000;
+const RENEW_MIN_MS = 2_000;
+/** A token function that takes longer is named as the reason for waiting. */
+const TOKEN_SLOW_MS = 10_000;
 
 /** Close codes that are not followed by coming back, and what they mean. */
 const FINAL: Record<number, EndReason> = { 4400: "broken", 4403: "disabled", 4409: "replaced" };
@@ -34,32 +42,24 @@ const UNREAD = 4430;
 const STOPS = 4503;
 
 /** Why the link ended for good. */
-export type EndReason = "closed" | "broken" | "disabled" | "replaced" | "loggedOut";
+export type EndReason = "closed" | "broken" | "disabled" | "replaced" | "loggedOut" | "wrongUser";
 
-/** Where the link stands. */
-export type LinkState = { kind: "idle" } | { kind: "connecting"; tries: number } | { kind: "online" } | { kind: "suspended" } | { kind: "ended"; reason: EndReason };
-
-/** An `error` answer, or the end of the link before an answer came. */
-export class RequestError extends Error {
-  constructor(
-    readonly code: number,
-    readonly errorName: string,
-    message: string,
-  ) {
-    super(message);
-  }
+/** Why there is no connection. */
+export interface LinkFailure {
+  /** The code of docs/reference/errors.md; 0 if the server has given none. */
+  code: number;
+  /** The name of that code, or `Unreachable`, `TokenUnavailable` or `WrongUser`. */
+  name: string;
+  message: string;
 }
 
-/** Whether a request failed because the link has ended. */
-export function isEnded(error: unknown): boolean {
-  return error instanceof RequestError && error.errorName === "Ended";
-}
-
-/**
- * Provides access tokens. `fresh`: the last one was refused. Undefined: the login ended. Rejects on a temporary
- * failure.
- */
-export type TokenSource = (fresh: boolean) => Promise<{ token: string; device: string } | undefined>;
+/** Where the link stands. `failure` says what has ended it, or its latest attempt. */
+export type LinkState =
+  | { kind: "idle" }
+  | { kind: "connecting"; tries: number; failure?: LinkFailure }
+  | { kind: "online" }
+  | { kind: "suspended" }
+  | { kind: "ended"; reason: EndReason; failure?: LinkFailure };
 
 /** Events of the connection. */
 export interface LinkEvents {
@@ -78,6 +78,10 @@ interface Request {
   /** Where a message goes; undefined for other requests. */
   recipient: string | undefined;
   repeats: number;
+  /** It was written to the socket, and has no response yet. */
+  isUnanswered: boolean;
+  /** An attempt without a key may have taken effect, so a refusal proves nothing. */
+  isInDoubt: boolean;
   done: (answer: unknown) => void;
   fail: (error: Error) => void;
 }
@@ -85,6 +89,11 @@ interface Request {
 /** One session with the server, over as many sockets as it takes. */
 export class Link {
   state: LinkState = { kind: "idle" };
+  /** The cluster's feature level at the latest connect. */
+  level = 0;
+  /** How far the server's clock is ahead of this device's. */
+  clockOffsetMs = 0;
+  private failure: LinkFailure | undefined;
   private socket: SocketLike | undefined;
   private session: string | undefined;
   private rid = 0;
@@ -101,37 +110,54 @@ export class Link {
   private readonly flying = new Map<number, Request>();
   private readonly timers = new Map<string, () => void>();
 
+  /** With a `user`, it ends when the server lets it in as somebody else. */
   constructor(
     private readonly host: Host,
     private readonly url: string,
     private readonly tokens: TokenSource,
     private readonly events: LinkEvents,
+    private readonly user?: string,
   ) {}
+
+  /** The server's time, as far as it is known. */
+  serverNow(): number {
+    return this.host.now() + this.clockOffsetMs;
+  }
 
   /** Connects, and stays connected until `end`. After an end it begins a new session. */
   start(): void {
     if (this.state.kind === "connecting" || this.state.kind === "online") return;
     if (this.state.kind !== "suspended") this.session = undefined;
+    this.failure = undefined;
     this.tries = 0;
     this.comeBack(0);
   }
 
   /** Ends it. What was not answered fails. */
-  end(reason: EndReason = "closed"): void {
+  end(reason: EndReason = "closed", failure?: LinkFailure): void {
     for (const cancel of this.timers.values()) cancel();
     this.timers.clear();
     const { socket } = this;
     this.socket = undefined;
     socket?.close(1000);
-    this.become({ kind: "ended", reason });
-    const failed = new RequestError(0, "Ended", "The connection ended.");
-    for (const request of [...this.flying.values(), ...this.waiting.splice(0)]) request.fail(failed);
+
+    const requests = [...this.flying.values(), ...this.waiting.splice(0)];
     this.flying.clear();
+    this.become({ kind: "ended", reason, ...(failure && { failure }) });
+    for (const request of requests) request.fail(ended(request.rid !== 0));
   }
 
-  /** Asks. `stubborn`: again and again until an answer that is final, for what may be repeated, such as messages. */
-  ask<T>(body: Body, stubborn = false): Promise<T> {
-    return this.enqueue(body, stubborn, false);
+  /** Ends it, because the token is that of somebody else. */
+  endAsWrongUser(other: string): void {
+    if (this.state.kind !== "ended") this.end("wrongUser", { code: 0, name: "WrongUser", message: `The token is for ${other}, not for ${this.user}.` });
+  }
+
+  /**
+   * Asks. `stubborn`: again and again until an answer that is final, for what may be repeated, such as messages. After
+   * an abort by `signal`, it is not sent any more.
+   */
+  ask<T>(body: Body, stubborn = false, signal?: AbortSignal): Promise<T> {
+    return this.enqueue(body, stubborn, false, signal);
   }
 
   /** Asks for what the user does not wait for: after other requests, and within a part of the rate limit. */
@@ -165,17 +191,11 @@ export class Link {
     this.comeBack(0);
   }
 
-  /** Stops waiting for the response to a message's send, which gets `outcome` instead. */
-  settleSend(cmid: string, outcome: object | Error): void {
-    const isOfMessage = ({ body }: Request): boolean => (body["send"] as { cmid?: string } | undefined)?.cmid === cmid;
-    const request = [...this.flying.values(), ...this.waiting].find(isOfMessage);
-    if (request === undefined) return;
-
+  private withdraw(request: Request, reason: Error): void {
     if (this.waiting.includes(request)) this.waiting.splice(this.waiting.indexOf(request), 1);
-    else this.flying.delete(request.rid);
-    if (outcome instanceof Error) request.fail(outcome);
-    else request.done(outcome);
-    // Not at once: the caller may have more to settle.
+    if (this.flying.get(request.rid) === request) this.flying.delete(request.rid);
+    request.fail(reason);
+    // Not at once: the caller may have more to withdraw.
     queueMicrotask(() => this.flow());
   }
 
@@ -185,37 +205,59 @@ export class Link {
     socket?.close();
   }
 
-  private enqueue<T>(body: Body, stubborn: boolean, isBackground: boolean): Promise<T> {
-    return new Promise((done, fail) => {
-      if (this.state.kind === "ended") return fail(new RequestError(0, "Ended", "The connection ended."));
-      if (this.waiting.length + this.flying.size >= REQUESTS_MAX) return fail(new RequestError(0, "TooMuch", "Too much waits to be sent."));
-      this.waiting.push({ body, rid: 0, stubborn, isBackground, recipient: recipientOf(body), repeats: 0, done: (answer) => done(answer as T), fail });
+  private enqueue<T>(body: Body, stubborn: boolean, isBackground: boolean, signal?: AbortSignal): Promise<T> {
+    return new Promise((resolve, fail) => {
+      signal?.throwIfAborted();
+      if (this.state.kind === "ended") return fail(ended());
+      if (this.waiting.length + this.flying.size >= REQUESTS_MAX) return fail(tooMuch());
+
+      const done = (answer: unknown): void => resolve(answer as T);
+      const request = { body, rid: 0, stubborn, isBackground, recipient: recipientOf(body), repeats: 0, isUnanswered: false, isInDoubt: false, done, fail };
+      signal?.addEventListener("abort", () => this.withdraw(request, signal.reason));
+      this.waiting.push(request);
       this.flow();
     });
   }
 
   private comeBack(ms: number): void {
-    this.become({ kind: "connecting", tries: this.tries });
+    // The timer comes first, so that a listener of the state can end or suspend the link.
     this.later("reconnect", ms, () => void this.open());
+    this.explain(this.failure);
+  }
+
+  private explain(failure: LinkFailure | undefined): void {
+    this.failure = failure;
+    this.become({ kind: "connecting", tries: this.tries, ...(failure && { failure }) });
   }
 
   private async open(): Promise<void> {
+    const isWanted = (): boolean => this.state.kind === "connecting" && this.socket === undefined;
     this.tries += 1;
-    let access: Awaited<ReturnType<TokenSource>>;
+    this.later("watch", TOKEN_SLOW_MS, () => isWanted() && this.explain({ code: 0, name: "TokenUnavailable", message: "The token function does not return." }));
+
+    let name = "TokenUnavailable";
     try {
-      access = await this.tokens(this.tokenRefused);
-    } catch {
-      if (this.state.kind === "connecting") this.comeBack(jitter(this.tries, this.host.random()));
-      return;
+      const access = await this.tokens(this.tokenRefused);
+      if (!isWanted()) return;
+      if (access === undefined) return this.end("loggedOut");
+
+      this.tokenRefused = false;
+      // An address that is none, or `ws:` on a page with TLS, throws.
+      name = "Unreachable";
+      this.dial(access);
+    } catch (error) {
+      if (!isWanted()) return;
+      this.cancel("watch");
+      // A refused refresh of the login has a code.
+      const code = error instanceof Error && "title" in error && "code" in error ? Number(error.code ?? 0) : 0;
+      this.failure = { code, name, message: error instanceof Error ? error.message : String(error) };
+      this.comeBack(jitter(this.tries, this.host.random()));
     }
-    if (this.state.kind !== "connecting" || this.socket !== undefined) return;
-    if (access === undefined) return this.end("loggedOut");
-    this.tokenRefused = false;
-    this.dial(access.token, access.device);
   }
 
-  private dial(token: string, device: string): void {
+  private dial({ token, device }: Access): void {
     const socket = this.host.socket(`${this.url}/im/v1/ws`, PROTOCOL);
+    this.cancel("reconnect");
     this.socket = socket;
     this.closing = undefined;
     socket.onopen = () => {
@@ -244,13 +286,24 @@ export class Link {
     for (const name of ["watch", "ack", "renew", "steady"]) this.cancel(name);
     const unanswered = [...this.flying.values()].sort((a, b) => a.rid - b.rid);
     this.flying.clear();
-    this.waiting.unshift(...unanswered);
+    this.waiting.unshift(...unanswered.filter((request) => !request.isUnanswered || this.mayRepeat(request)));
+  }
+
+  /** An attempt may have taken effect. The request fails if a repetition could take effect again. */
+  private mayRepeat(request: Request): boolean {
+    const repetition = repetitionOf(request.body, this.level);
+    request.isInDoubt ||= repetition !== "safe";
+    if (repetition === "harmful") request.fail(outcomeUnknown());
+    return repetition !== "harmful";
   }
 
   private lost(code: number): void {
     this.forgetSocket();
+    const reason = failureOf(this.closing);
     const final = FINAL[code];
-    if (final !== undefined) return this.end(final);
+    if (final !== undefined) return this.end(final, reason);
+
+    this.failure = reason ?? { code: 0, name: "Unreachable", message: "The server cannot be reached." };
     if (code === TOKEN_BAD) this.tokenRefused = true;
     if (code === UNREAD) this.session = undefined;
     if (code === TOO_MUCH) this.tries = Math.max(this.tries, 4);
@@ -277,6 +330,8 @@ export class Link {
     }
     if (frame.rid) return this.answered(frame.rid, frame);
     if (frame.closing !== undefined) this.closing = frame.closing;
+    // A tab that waits for another one's socket hears why that was closed, but is not closed itself.
+    if (frame.closing !== undefined && this.state.kind === "connecting") this.explain(failureOf(frame.closing));
     this.events.push(frame);
     const number = long(frame.push);
     if (number > this.handled) this.handled = number;
@@ -295,21 +350,25 @@ export class Link {
 
   private refused(request: Request, error: WireError): void {
     const again = error.retryAfterMs !== undefined || (error.unknown === true && request.stubborn);
-    if (!again || (!request.stubborn && request.repeats >= REPEATS_MAX)) {
-      return request.fail(new RequestError(error.code ?? 0, error.name ?? "", error.message ?? "The server refused."));
-    }
+    if (!again || (!request.stubborn && request.repeats >= REPEATS_MAX)) return request.fail(request.isInDoubt ? outcomeUnknown() : refusal(error));
+    if (error.unknown === true && !this.mayRepeat(request)) return;
+
+    request.isUnanswered = false;
     request.repeats += 1;
     // It waits as one in flight does, so that it is repeated after a reconnect too, and counted.
     const rid = this.nextRid();
     request.rid = rid;
     this.flying.set(rid, request);
     const pause = Math.max(error.retryAfterMs ?? 0, RETRY_MIN_MS) + this.host.random() * RETRY_MIN_MS;
-    this.host.after(pause, () => {
-      if (this.flying.get(rid) === request && this.state.kind === "online") this.put(rid, request.body);
+    afterAnyDelay(this.host, pause, () => {
+      if (this.flying.get(rid) !== request || this.state.kind !== "online") return;
+      request.isUnanswered = true;
+      this.put(rid, request.body);
     });
   }
 
   private entered(connected: Connected): void {
+    if (connected.user !== (this.user ?? connected.user)) return this.endAsWrongUser(connected.user);
     if (connected.resumed !== true) {
       this.handled = 0;
       this.acked = 0;
@@ -318,38 +377,52 @@ export class Link {
     this.inFlightMax = Math.min(IN_FLIGHT_MAX, connected.limits?.requestsInFlight ?? IN_FLIGHT_MAX);
     this.frameBytesMax = connected.limits?.frameBytes ?? Number.POSITIVE_INFINITY;
     this.rates = new RateLimits(connected.limits);
-    this.become({ kind: "online" });
+    this.level = connected.featureLevel ?? 0;
+    if (connected.serverTime !== undefined) this.clockOffsetMs = long(connected.serverTime) - this.host.now();
+    this.failure = undefined;
+
     this.later("steady", STEADY_MS, () => (this.tries = 0));
     this.watch(connected.pingEveryMs ?? PING_EVERY_MS);
     this.ackSoon();
     const ends = long(connected.tokenExpiresAt) * 1_000;
-    if (ends > 0) this.renewAt(ends);
+    if (ends > 0) this.renewBefore(ends);
+
+    this.become({ kind: "online" });
     this.events.connected(connected);
     this.flow();
   }
 
   private watch(every: number): void {
-    this.later("watch", Math.min(every, this.heardAt + every - this.host.now()), () => {
-      if (this.host.now() - this.heardAt < every) return this.watch(every);
+    // The device's clock may have been set back.
+    const silence = (): number => Math.abs(this.host.now() - this.heardAt);
+    this.later("watch", every - silence(), () => {
+      if (silence() < every) return this.watch(every);
+      const { heardAt } = this;
       this.tell({ ping: {} });
-      const asked = this.host.now();
-      this.later("watch", PONG_WITHIN_MS, () => (this.heardAt < asked ? this.drop() : this.watch(every)));
+      this.later("watch", PONG_WITHIN_MS, () => (this.heardAt === heardAt ? this.drop() : this.watch(every)));
     });
   }
 
-  private renewAt(ends: number): void {
-    this.later("renew", Math.max(RENEW_MIN_MS, ends - RENEW_EARLY_MS - this.host.now()), () => void this.renew());
+  private renewBefore(ends: number): void {
+    const left = ends - this.serverNow();
+    // After the end, the server closes with 4401, and the link comes back with another token.
+    if (left > 0) this.later("renew", Math.max(RENEW_MIN_MS, left / 2, left - RENEW_EARLY_MS), () => void this.renew(ends));
   }
 
-  private async renew(): Promise<void> {
+  private async renew(ends: number): Promise<void> {
+    const { socket } = this;
+    let next = ends;
     try {
       const access = await this.tokens(true);
+      if (socket !== this.socket) return;
       if (access === undefined) return this.end("loggedOut");
+
       await this.ask({ renew: { token: access.token } });
-      this.renewAt(expiry(access.token) ?? this.host.now() + 5 * RENEW_EARLY_MS);
+      next = claimsOf(access.token).expiresAt ?? this.serverNow() + 5 * RENEW_EARLY_MS;
     } catch {
-      // The server closes with 4401 in time, and the link comes back with another token.
+      // It is tried again while the old token lasts.
     }
+    if (socket === this.socket) this.renewBefore(next);
   }
 
   private ackSoon(): void {
@@ -370,6 +443,7 @@ export class Link {
       const request = this.takeNext();
       if (request === undefined) return;
 
+      request.body = withKey(request.body, this.level, () => newKey(this.host));
       // The server would close the socket, and the next one too.
       const bytes = frameBytes(request.body);
       if (bytes > this.frameBytesMax) {
@@ -378,6 +452,7 @@ export class Link {
       }
 
       request.rid = this.nextRid();
+      request.isUnanswered = true;
       this.flying.set(request.rid, request);
       this.put(request.rid, request.body);
     }
@@ -416,7 +491,7 @@ export class Link {
 
   private later(name: string, ms: number, work: () => void): void {
     this.cancel(name);
-    this.timers.set(name, this.host.after(ms, work));
+    this.timers.set(name, afterAnyDelay(this.host, ms, work));
   }
 
   private cancel(name: string): void {
@@ -442,13 +517,7 @@ function answerOf(frame: ServerFrame): unknown {
   return {};
 }
 
-/** When a JWT ends, in milliseconds since 1970. */
-function expiry(token: string): number | undefined {
-  try {
-    const part = (token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/");
-    const { exp } = JSON.parse(atob(part)) as { exp?: number };
-    return exp === undefined ? undefined : exp * 1_000;
-  } catch {
-    return undefined;
-  }
+function failureOf(closing: Closing | undefined): LinkFailure | undefined {
+  const reason = closing?.reason;
+  return reason && { code: reason.code ?? 0, name: reason.name ?? "", message: reason.message ?? "" };
 }

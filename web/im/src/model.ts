@@ -5,15 +5,19 @@ import { Calls } from "./calls.js";
 import { Events } from "./events.js";
 import { Files } from "./files/files.js";
 import type { Host } from "./host.js";
-import { Link, type TokenSource } from "./link.js";
+import { Link } from "./link.js";
 import { Pacer } from "./pacer.js";
+import { LEVEL_KEYS } from "./repetition.js";
 import { Rest } from "./rest.js";
+import { Arrivals } from "./state/arrivals.js";
+import { stateAfter, type WaitingChange } from "./state/change.js";
+import { Changes, type Outcome } from "./state/changes.js";
 import { type Context, ignore } from "./state/context.js";
 import type { Conversation } from "./state/conversation.js";
 import { ConversationList } from "./state/conversation_list.js";
 import { History } from "./state/history.js";
 import { LiveChats } from "./state/live.js";
-import { expiryOf, type Message, readMessage } from "./state/log.js";
+import { type Message, readMessage } from "./state/log.js";
 import { Outbox } from "./state/outbox.js";
 import { Profiles } from "./state/profiles.js";
 import { Receipts } from "./state/receipts.js";
@@ -27,7 +31,8 @@ import { Cache } from "./store/cache.js";
 import { Storage } from "./store/storage.js";
 import type { Store } from "./store/store.js";
 import { Sync } from "./sync.js";
-import { type Body, type Change, type Connected, type Group, long, type Push, type Status, type Synced } from "./wire.js";
+import { type Access, claimsOf, type TokenSource } from "./tokens.js";
+import { type Body, type Change, type Connected, type Group, type Long, long, type Push, type Status, type Synced } from "./wire.js";
 
 const SYNC_EVERY_MS = 1_000;
 /** As many as an account can be in. */
@@ -58,6 +63,8 @@ export class Model {
   readonly conversations: ConversationList;
   readonly history: History;
   readonly outbox: Outbox;
+  readonly changes: Changes;
+  readonly arrivals: Arrivals;
   readonly receipts: Receipts;
   readonly threads: Threads;
   readonly scheduled: Scheduled;
@@ -71,63 +78,62 @@ export class Model {
   readonly groups = new Map<string, Group>();
   /** The user's presence setting; sent again in each new session. */
   presence: { status: Status; text: string } | undefined;
+  /** The user's latest token. A logout needs one, and the application may have ended its session before. */
+  lastAccess: Access | undefined;
+  readonly origin: string;
+  /** The application's tokens, unless they are somebody else's. */
+  readonly tokens: TokenSource;
   private readonly pacer: Pacer;
   private readonly groupsInFlight = new Set<string>();
   private readonly staleGroups = new Backlog((id) => this.fetchGroup(id));
 
   constructor({ host, url, user, tokens, store, push }: ClientOptions) {
     const { events } = this;
-    const origin = url.replace(/^ws/, "http").replace(/\/$/, "");
+    this.origin = url.replace(/^ws/, "http").replace(/\/$/, "");
+    this.tokens = async (fresh) => this.checkUser(await tokens(fresh));
     this.pacer = new Pacer(host);
-    this.rest = new Rest(host, origin, tokens);
-    this.files = new Files(host, origin, tokens);
+    this.rest = new Rest(host, this.origin, this.tokens);
+    this.files = new Files(host, this.origin, this.tokens);
     this.calls = new Calls(host, this.rest, events);
-    this.link = new Link(host, url, tokens, {
-      state: () => {
-        this.outbox.follow();
-        events.emit("state");
-      },
-      connected: (connected) => this.connected(connected),
-      push: (frame) => {
-        this.pushedAboutMessages(frame);
-        this.pushedOtherwise(frame);
-        push?.(frame);
-      },
-    });
+
+    const state = (): void => {
+      this.outbox.follow();
+      this.changes.follow();
+      // The store would not learn of what is announced after the end.
+      if (this.link.state.kind === "ended") this.arrivals.pause();
+      events.emit("state");
+    };
+    const pushed = (frame: Push): void => {
+      this.pushedAboutMessages(frame);
+      this.pushedOtherwise(frame);
+      push?.(frame);
+    };
+    this.link = new Link(host, url, this.tokens, { state, connected: (connected) => this.connected(connected), push: pushed }, user);
 
     const ask = <T>(body: Body): Promise<T> => this.link.ask<T>(body);
     const storage = new Storage(store, () => events.emit("store"));
-    const context: Context = {
-      user,
-      host,
-      events,
-      storage,
-      archive: new Archive(storage),
-      request: (name, fields) => ask({ [name]: fields }),
-      requestInBackground: (name, fields) => this.link.askInBackground({ [name]: fields }),
-    };
+    const context = contextOf(user, host, this.link, events, storage);
     this.context = context;
 
     const conversations = new ConversationList(context, (conversation, isRevised) => this.updated(conversation, isRevised));
     this.conversations = conversations;
-    this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)));
+    this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)), () => this.cache.touch());
     this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate));
-    this.receipts = new Receipts(context, conversations, this.pacer);
-    this.threads = new Threads(context, conversations, this.history);
-    this.scheduled = new Scheduled(context);
+    this.changes = new Changes(context, conversations, this.link, this.pacer, (change, outcome) => this.confirm(change, outcome));
+    this.arrivals = new Arrivals(context, conversations);
+    this.receipts = new Receipts(context, conversations, this.changes, this.pacer);
+    this.threads = new Threads(context, conversations, this.history, this.changes, this.receipts);
+    this.scheduled = new Scheduled(context, this.changes);
     this.live = new LiveChats(context);
     this.roster = new Roster(ask, events);
     this.profiles = new Profiles(host, ask, events, storage);
-    this.settings = new Settings(ask, this.pacer, (id) => conversations.get(id), (id) => conversations.changed(id));
+    this.settings = new Settings(conversations, this.changes);
     this.typing = new Typing(host, (id) => events.emit("typing", id), (id, typing) => {
-      if (conversations.get(id).head > 0) this.link.tell({ typing: { conversation: id, typing } });
+      if (conversations.peek(id).head > 0) this.link.tell({ typing: { conversation: id, typing } });
     });
     this.sync = new Sync(context.request, {
       firstPage: () => conversations.fetchFirstPage(),
-      checked: (isReset) => {
-        if (isReset) this.outbox.failReplies();
-        this.outbox.releaseReplies();
-      },
+      checked: (isReset) => this.checked(isReset),
       page: (synced) => this.applyPage(synced),
       moved: () => this.cache.touch(),
       reset: () => this.reset(),
@@ -141,23 +147,31 @@ export class Model {
 
   /** Reads the store, and queues what an earlier run has left unsent. */
   async restore(): Promise<void> {
+    const { conversations, changes } = this;
     await this.context.storage.run(async (transaction) => {
       await this.cache.restore(transaction);
       await this.outbox.restore(transaction);
+      await changes.restore(transaction);
+      this.queueUnsentRows();
     });
 
-    for (const { id, hasUnsentRead, drafting, last } of this.conversations.all.values()) {
-      if (hasUnsentRead) this.receipts.unsentReads.add(id);
-      if (drafting) this.settings.resendDraft(id);
-      if (last !== undefined) this.history.expiry.note(id, expiryOf(last));
-    }
+    for (const conversation of conversations.all.values()) this.history.watchTimes(conversation);
     // The earlier run may have ended between learning of a change to them and fetching them.
     if (this.sync.position !== undefined) this.scheduled.fetch().catch(ignore);
     for (const name of ["state", "conversations", "people", "scheduled"] as const) this.events.emit(name);
   }
 
-  end(): void {
-    this.link.end();
+  /** Takes up what other tabs have done to the outbox. */
+  adopt(): void {
+    if (!this.context.storage.isShared) return;
+    void this.context.storage.run(async (transaction) => {
+      await this.outbox.restore(transaction);
+      await this.changes.restore(transaction);
+    });
+  }
+
+  end(reason?: "loggedOut"): void {
+    this.link.end(reason);
     for (const part of [this.pacer, this.history, this.profiles, this.typing, this.calls]) part.end();
   }
 
@@ -167,17 +181,95 @@ export class Model {
     return this.groups.get(id);
   }
 
-  private connected({ resumed, limits, serverTime }: Connected): void {
-    if (serverTime !== undefined) this.history.expiry.clockOffsetMs = long(serverTime) - this.context.host.now();
+  /** Moves the read marks and drafts that 0.3.0 has left unsent into the outbox, unless that has later ones. */
+  private queueUnsentRows(): void {
+    const { conversations, changes } = this;
+    for (const [id, { hasUnsentRead, drafting, read = 0, draft = "" }] of conversations.unsentRows) {
+      const waits = (kind: string): boolean => conversations.get(id).waiting.some((change) => change.kind === kind && !("thread" in change));
+      if (hasUnsentRead === true && !waits("read")) changes.note(id, { kind: "read", seq: read, from: read, count: 0 });
+      if (drafting === true && !waits("draft")) changes.note(id, { kind: "draft", draft });
+    }
+  }
+
+  /** All requests pass here, so that none is made in the name of whoever has logged in since. */
+  private checkUser(access: Access | undefined): Access | undefined {
+    const { user } = this.context;
+    const owner = (access && claimsOf(access.token).user) ?? user;
+    if (owner !== user) {
+      this.link.endAsWrongUser(owner);
+      return undefined;
+    }
+    this.lastAccess = access ?? this.lastAccess;
+    return access;
+  }
+
+  private connected({ resumed, limits }: Connected): void {
+    if (this.history.expiry.correct()) this.refetchExpired();
+    this.cache.touch();
     this.live.rejoin();
-    this.outbox.adopt();
-    if (resumed === true && this.sync.isChecked) this.outbox.releaseReplies();
+    this.adopt();
+    if (resumed === true && this.sync.isChecked) this.checked(false);
     if (resumed === true) return;
 
+    this.arrivals.pause();
     this.sync.restart();
     this.roster.forget(limits?.presenceSubscriptions);
     if (this.presence !== undefined) this.context.request("presenceSet", this.presence).catch(ignore);
     this.calls.catchUp().catch(ignore);
+
+    // A sync does not report how far the members of a group have read, nor anybody's cursors in threads.
+    this.threads.refreshAll();
+    for (const id of this.conversations.open) {
+      if (this.conversations.get(id).group !== undefined) this.receipts.stale.add(id);
+    }
+  }
+
+  /** The device's clock was ahead, and has erased messages before their time. */
+  private refetchExpired(): void {
+    const { conversations, history } = this;
+    history.reset();
+    for (const { id, last } of conversations.all.values()) {
+      if (last?.gone === "GONE_HOW_EXPIRED" || conversations.open.has(id)) conversations.stale.add(id);
+    }
+  }
+
+  private checked(isReset: boolean): void {
+    if (isReset) this.arrivals.reset();
+    this.outbox.release(isReset);
+    this.changes.release(isReset);
+  }
+
+  /** Fetches, or works out, what a change has made of the server's state. */
+  private async confirm(change: WaitingChange, outcome: Outcome): Promise<void> {
+    const { conversations } = this;
+    const { conversation: id } = change;
+    const conversation = conversations.peek(id);
+
+    switch (change.kind) {
+      case "edit":
+      case "recall":
+      case "react":
+      case "pin":
+        await this.history.revise(conversation);
+        return conversation.log === undefined ? conversations.refresh(id) : undefined;
+      case "hide":
+        return outcome === "unknown" ? this.sync.soon() : conversations.hide(id, change.seq);
+      case "schedule":
+      case "cancelScheduled":
+        return this.scheduled.fetch();
+      case "follow":
+        await this.threads.fetchOne(id, change.seq);
+        return conversations.refresh(id);
+      case "read":
+        if (change.thread !== undefined) await this.threads.fetchOne(id, change.thread);
+        // After a restore, the server has read less than was asked.
+        if (change.thread !== undefined || change.seq !== conversation.head || conversation.timeOf(change.seq) !== change.asOf) return conversations.refresh(id);
+    }
+
+    if (outcome !== "taken" || change.kind === "mark" || change.kind === "unlist") return conversations.refresh(id);
+    conversation.confirm(stateAfter(conversation.confirmed, conversation.head, change));
+    conversation.descriptions += 1;
+    conversations.table.touch(id);
   }
 
   // Pushes do not move the sync position. What a kill keeps from being stored therefore comes with the next sync, and
@@ -185,7 +277,7 @@ export class Model {
   private pushedAboutMessages({ message, messageChanged, hint, receipt, trimmed }: Push): void {
     const { conversations, history } = this;
 
-    if (message !== undefined) this.pushedMessage(message.conversation, readMessage(message.message));
+    if (message !== undefined) this.pushedMessage(message.conversation, readMessage(message.message), message.senderRead);
     if (messageChanged !== undefined) {
       const id = messageChanged.conversation;
       const changed = readMessage(messageChanged.message);
@@ -204,12 +296,9 @@ export class Model {
     if (receipt !== undefined) {
       const conversation = conversations.get(receipt.conversation);
       const read = long(receipt.read);
-      if (receipt.user !== this.context.user) {
-        conversation.cursor(receipt.user, { read, delivered: long(receipt.delivered) });
-      } else if (read > conversation.read) {
-        conversation.readTo(read);
-        conversations.recount(conversation.id);
-      }
+      if (receipt.user === this.context.user) this.ownRead(conversation, read);
+      else conversation.cursor(receipt.user, { read, delivered: long(receipt.delivered) });
+      if (receipt.thread !== undefined) conversation.threadCursor(long(receipt.thread), receipt.user, long(receipt.threadRead));
       conversations.changed(conversation.id);
     }
     if (trimmed !== undefined) {
@@ -227,16 +316,18 @@ export class Model {
     if (typing !== undefined && typing.user !== this.context.user) this.typing.wrote(typing.conversation, typing.user, typing.typing ?? false);
     if (presence !== undefined) this.roster.saw(presence.presences ?? []);
     if (profileChanged !== undefined) this.sync.soon();
-    if (membersChanged !== undefined) this.regroup(membersChanged.group);
+    if (membersChanged !== undefined) this.membersChanged(membersChanged.group, membersChanged.left ?? []);
     if (groupChanged !== undefined) this.regroup(groupChanged.group);
-    if (groupChanged?.part === "GROUP_PART_INFO") this.conversations.stale.add(`g:${groupChanged.group}`);
+    if (groupChanged?.part === "GROUP_PART_INFO" || groupChanged?.part === "GROUP_PART_DISMISSED") this.conversations.stale.add(`g:${groupChanged.group}`);
     if (live !== undefined) this.live.saw(live);
     if (liveEnded !== undefined) this.live.ended(liveEnded.room ?? "");
   }
 
-  private pushedMessage(id: string, message: Message): void {
+  private pushedMessage(id: string, message: Message, senderRead: Long | undefined): void {
     const { peer } = this.conversations.get(id);
-    this.takeMessage(id, message, this.outbox.settle(message));
+    // A server that says nothing of the sender's cursor has moved it, unless it is an older one.
+    const read = this.link.level >= LEVEL_KEYS ? long(senderRead ?? message.seq) : undefined;
+    this.takeMessage(id, message, this.outbox.settle(message), read);
 
     if (message.sender !== this.context.user) {
       this.typing.wrote(id, message.sender, false);
@@ -247,30 +338,72 @@ export class Model {
 
   private sent(id: string, message: Message, isDuplicate: boolean): void {
     const conversation = this.conversations.get(id);
+    // The push or the sync says how far it has read.
+    const read = this.link.level >= LEVEL_KEYS ? 0 : undefined;
+
     // An earlier attempt was stored, and may have been changed since.
-    if (!isDuplicate) this.takeMessage(id, message, true);
+    if (!isDuplicate) this.takeMessage(id, message, true, read);
     else if (message.seq > conversation.head) this.conversations.stale.add(id);
     else this.history.gap(conversation);
   }
 
-  private takeMessage(id: string, message: Message, isFromOutbox: boolean): void {
+  /** `senderRead` is the sender's cursor after the message; undefined if the server is too old to say. */
+  private takeMessage(id: string, message: Message, isFromOutbox: boolean, senderRead: number | undefined): void {
     const conversation = this.conversations.get(id);
-    const { head } = conversation;
+    const { head, countsUnread, group } = conversation;
+    const { seq, sender, thread } = message;
+    const read = senderRead ?? this.guessSenderRead(conversation, message, isFromOutbox);
+
     this.history.offer(conversation, message);
-    conversation.saw(message, isFromOutbox);
+    conversation.saw(message, this.roster.blocked.has(sender));
+    if (read !== undefined && sender !== "") {
+      if (thread !== undefined) conversation.threadCursor(thread, sender, read);
+      else if (sender === this.context.user) this.ownRead(conversation, read);
+      else conversation.cursor(sender, { read, delivered: read });
+    }
 
     // Only the server knows the title of a new conversation, what a gap holds, and which threads the user follows.
-    const isUncertain = head === 0 || message.seq > head + 1 || message.thread !== undefined;
-    const isUnreadByPeer = message.sender === conversation.peer && conversation.receipts(message.seq).read === 0;
-    if ((isUncertain || isUnreadByPeer) && message.seq > head) this.conversations.stale.add(id);
-    else if (message.sender === this.context.user && conversation.unread > 0) this.conversations.recount(id);
+    const isUncertain = head === 0 || seq > head + 1 || thread !== undefined || countsUnread === undefined;
+    const isCursorUnknown = read === undefined && (sender === this.context.user || sender === conversation.peer);
+    if ((isUncertain || isCursorUnknown) && seq > head) this.conversations.stale.add(id);
+    if (countsUnread === undefined && group !== undefined) this.learnKind(this.group(group));
+
     this.conversations.changed(id);
+    this.arrivals.offer(conversation, message);
+  }
+
+  /** On an older server, a message reads all before it unless it was scheduled. Undefined where that may matter. */
+  private guessSenderRead(conversation: Conversation, { seq, sender, thread }: Message, isFromOutbox: boolean): number | undefined {
+    const isOwn = sender === this.context.user;
+    const hadReadAll = (isOwn ? conversation.confirmed.read : (conversation.cursors.get(sender)?.read ?? -1)) >= seq - 1;
+    return isFromOutbox || (hadReadAll && thread === undefined) ? seq : undefined;
+  }
+
+  private ownRead(conversation: Conversation, seq: number): void {
+    if (seq <= conversation.confirmed.read) return;
+    conversation.readTo(seq);
+    this.conversations.recount(conversation.id);
+  }
+
+  private learnKind(group: Group | undefined): void {
+    const conversation = this.conversations.all.get(group?.conversation ?? "");
+    if (conversation !== undefined) conversation.countsUnread ??= group?.kind !== "GROUP_KIND_MEETING";
+  }
+
+  private membersChanged(group: string, left: string[]): void {
+    const id = `g:${group}`;
+    const conversation = this.conversations.all.get(id);
+    for (const user of left) conversation?.forgetMember(user);
+    // The count of members changes, and the user may be gone. A meeting or a community has no notice of that.
+    if (conversation !== undefined && (this.conversations.open.has(id) || left.includes(this.context.user))) this.conversations.stale.add(id);
+    this.regroup(group);
   }
 
   /** The server has described a conversation. */
   private updated(conversation: Conversation, isRevised: boolean): void {
-    const { id, last, log } = conversation;
-    if (last !== undefined) this.history.expiry.note(id, expiryOf(last));
+    const { id, log } = conversation;
+    this.history.watchTimes(conversation);
+    this.arrivals.look(conversation);
     if (isRevised) this.threads.refresh(id);
 
     const isOpen = this.conversations.open.has(id);
@@ -287,6 +420,7 @@ export class Model {
 
   private applyChange(change: Change): void {
     const { entity, id = "", gone, seq, conversation, profile, thread } = change;
+    if (entity === "ENTITY_BLOCK") this.recountMentions(gone !== true);
     if (this.roster.change(change)) return;
 
     if (entity === "ENTITY_PROFILE" && profile !== undefined) this.profiles.saw({ ...profile, user: profile.user ?? this.context.user });
@@ -297,6 +431,13 @@ export class Model {
     if (entity === "ENTITY_THREAD" && thread !== undefined) {
       this.threads.saw(thread);
       this.conversations.stale.add(id);
+    }
+  }
+
+  /** The mentions by a blocked user do not count. */
+  private recountMentions(isBlocked: boolean): void {
+    for (const { id, group, head, confirmed } of this.conversations.all.values()) {
+      if (group !== undefined && confirmed.read < head && confirmed.mentioned === isBlocked) this.conversations.stale.add(id);
     }
   }
 
@@ -315,6 +456,7 @@ export class Model {
     void this.roster.watch([...this.roster.friends.keys(), ...peers]);
     for (const id of conversations.open) this.history.catchUp(conversations.get(id)).catch(ignore);
     this.receipts.received(conversations.all.keys());
+    this.arrivals.resume();
 
     for (const name of ["state", "conversations", "people"] as const) this.events.emit(name);
   }
@@ -330,6 +472,7 @@ export class Model {
       const group = await this.context.requestInBackground("groupGet", { group: id });
       if (this.groups.size >= GROUPS_MAX) this.groups.clear();
       this.groups.set(id, group);
+      this.learnKind(group);
       this.events.emit("group", id);
       this.events.emit("conversations");
     } catch {
@@ -338,4 +481,18 @@ export class Model {
       this.groupsInFlight.delete(id);
     }
   }
+}
+
+function contextOf(user: string, host: Host, link: Link, events: Events, storage: Storage): Context {
+  return {
+    user,
+    host,
+    events,
+    storage,
+    archive: new Archive(storage),
+    serverNow: () => link.serverNow(),
+    level: () => link.level,
+    request: (name, fields) => link.ask({ [name]: fields }),
+    requestInBackground: (name, fields) => link.askInBackground({ [name]: fields }),
+  };
 }

@@ -1,6 +1,6 @@
 // Incremental sync from the last response's position.
 
-import { isEnded } from "./link.js";
+import { isEnded } from "./request_error.js";
 import { long, type Requester, type Synced } from "./wire.js";
 
 const PAGE = 100;

@@ -144,9 +144,11 @@ test("typing is told every four seconds and forgotten after five", async () => {
 
 test("receipts move the ticks of one's own messages", async () => {
   const { client, socket } = await entered();
-  assert.deepEqual(client.conversation(ROOM).receipts(2), { read: 0, delivered: 1 });
-  socket.tell({ push: "1", receipt: { conversation: ROOM, user: "bob", read: "2", delivered: "2" } });
-  assert.deepEqual(client.conversation(ROOM).receipts(2), { read: 1, delivered: 1 });
+  socket.tell(pushed(3, { sender: "ada" }));
+  socket.tell({ push: "4", receipt: { conversation: ROOM, user: "bob", read: "2", delivered: "3" } });
+  assert.deepEqual(client.conversation(ROOM).receipts(3), { read: 0, delivered: 1 });
+  socket.tell({ push: "5", receipt: { conversation: ROOM, user: "bob", read: "3", delivered: "3" } });
+  assert.deepEqual(client.conversation(ROOM).receipts(3), { read: 1, delivered: 1 });
 });
 
 test("who missed very much begins with the newest page", async () => {

@@ -96,6 +96,8 @@ test("a draft is told now and then, and comes from other devices", async () => {
   await host.pass(1_000);
   assert.equal(client.conversation(ROOM).draft, "half a thought", "what is written here is newer");
   assert.deepEqual(socket.got("conversationSet").map((frame) => frame["conversationSet"].draft), ["half a t", "half a thought"]);
+  socket.answer("conversationSet", { done: {} });
+  await host.pass(0);
   client.settings.draft(ROOM, "");
   client.settings.draft(ROOM, "another");
   client.settings.flush();
@@ -105,11 +107,11 @@ test("a draft is told now and then, and comes from other devices", async () => {
 });
 
 test("a conversation says that somebody means the user until it was read", async () => {
-  const { client, socket } = await synced();
-  socket.tell({ push: "1", message: { conversation: ROOM, message: { seq: "4", sender: "bob", content: { text: { text: "@ada" } }, options: { mentions: ["ada"] } } } });
-  assert.ok(client.conversation(ROOM).mentioned);
-  client.read(ROOM);
-  assert.ok(!client.conversation(ROOM).mentioned);
+  const { client, socket } = await synced({ id: "g:walk" });
+  socket.tell({ push: "1", message: { conversation: "g:walk", message: { seq: "4", sender: "bob", content: { text: { text: "@ada" } }, options: { mentions: ["ada"] } } } });
+  assert.ok(client.conversation("g:walk").mentioned);
+  client.read("g:walk");
+  assert.ok(!client.conversation("g:walk").mentioned);
 });
 
 test("the server says whether an unread message of a group means the user", async () => {

@@ -5,10 +5,12 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import searchVectors from "../../../tests/conformance/search-vectors.json";
 import { Client } from "../src/client";
 import { FolderStore } from "../src/node";
 import { words } from "../src/state/log";
 import { MemoryStore, type Store } from "../src/store/store";
+import type { Content } from "../src/wire";
 import { FakeHost, type FakeSocket } from "./fake";
 
 const CHAT = "c:ada:bob";
@@ -131,18 +133,14 @@ test("stored history has no hidden gap: what lies between two ranges is pulled",
   assert.equal(socket.last("pull").pull.from, "4");
 });
 
-test("search compares words as the server does", async () => {
-  const found = [
-    ["Straße", "strasse"], ["STRASSE", "straẞe"], ["ΟΔΟΣ", "οδοσ"], ["οδόστρωμα", "ΟΔΟΣ"], ["İstanbul", "istanbul"], ["Łukasz", "lukasz"],
-    ["Đà Nẵng", "da nang"], ["مَرْحَبًا", "مرحبا"], ["שָׁלוֹם", "שלום"], ["it’s", "it's"], ["Ab\u00adend", "abend"], ["ラーメン", "ﾗｰﾒﾝ"], ["Café", "café"],
-  ] as const;
-  const hits = async (said: string, sought: string): Promise<number> => {
-    const { client } = await pushed(new MemoryStore(), [says(1, { content: text(said) })]);
-    return (await client.search(sought)).length;
-  };
+test("search passes the vectors that the server passes", async () => {
+  const { texts, contents } = searchVectors as unknown as { texts: [string, string, boolean][]; contents: [string, Content, boolean][] };
+  const rows = texts.map(([words, said, isFound]): [string, Content, boolean] => [words, text(said), isFound]);
 
-  for (const [said, sought] of found) assert.equal(await hits(said, sought), 1, `${sought} in ${said}`);
-  assert.equal(await hits("schon", "schön"), 0);
+  for (const [words, content, isFound] of [...rows, ...contents]) {
+    const { client } = await pushed(new MemoryStore(), [says(1, { content })]);
+    assert.equal((await client.search(words)).length, Number(isFound), `${words} in ${JSON.stringify(content)}`);
+  }
 });
 
 test("a cache that cannot be read is dropped, and the outbox stays", async () => {
@@ -170,6 +168,7 @@ test("a message that has waited for a week is sent only when the user asks", asy
   await host.pass(7 * DAY_MS);
   const { client, socket } = await open(store, host);
   socket.enter();
+  await idle();
   assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, socket.got("send").length], ["TooOld", 0]);
 
   void client.resend(CHAT, cmid);
@@ -292,10 +291,10 @@ test("a tab that was replaced writes no more of the cache", async () => {
   socket.drop(4409);
   await idle();
 
-  const before = await everything(store);
-  client.read(CHAT);
+  const before = await store.list("cache/");
+  client.settings.draft(CHAT, "too late");
   await idle();
-  assert.equal(await everything(store), before);
+  assert.deepEqual(await store.list("cache/"), before);
 });
 
 test("what a closed tab has left unsent goes before what another tab writes next", async () => {

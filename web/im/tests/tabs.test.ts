@@ -99,6 +99,24 @@ test("a second tab shares the socket of the first: both hear what is pushed, and
   assert.deepEqual(await Promise.all(answers), [{ from: "first" }, { from: "second" }]);
 });
 
+test("a tab that joins late gets the server's present time, and one that waits hears why the socket was closed", async () => {
+  const host = new FakeHost();
+  const browser = new Browser();
+  new Tab(host, browser);
+  await host.pass(0);
+  const waiting = new Tab(host, browser);
+  await host.pass(0);
+  host.socketNow.tell({ closing: { reason: { code: 1004, name: "TokenForged", message: "wrong secret" } } });
+  await settle();
+  assert.match(JSON.stringify(waiting.link.state), /TokenForged/);
+
+  host.socketNow.enter(false, { serverTime: host.now() + 500 });
+  await host.pass(20_000);
+  const late = new Tab(host, browser);
+  await host.pass(10);
+  assert.equal(late.link.clockOffsetMs, 500);
+});
+
 test("when the tab with the socket closes, the next one connects by itself, and a third follows it", async () => {
   const { host, browser, first, second } = await two();
   const third = new Tab(host, browser);

@@ -39,7 +39,7 @@ export class Uploads {
     protected readonly origin: string,
     private readonly path: string,
     private readonly tokens: TokenSource,
-    private readonly transport: Transport = platformTransport,
+    private readonly transport: Transport = host.transport?.bind(host) ?? platformTransport,
   ) {}
 
   /** Uploads `blob`, going on after broken connections. Then `finish` is tried likewise. Rejects with an `ApiError`. */

@@ -1,12 +1,23 @@
 // @generated from im.proto by `npm run generate`. Do not edit.
 
-import type { Account, Attribute, Attributes, Bans, Changed, Conversation, Conversations, Counter, Counters, Cursors, Devices, Edits, Found, FriendGroup, FriendGroups, FriendRequests, Friends, Group, GroupChanged, Hint, Joins, LiveBatch, LiveEnded, LiveJoined, LiveSent, Members, MembersChanged, MembersDone, MessagePush, Messages, Platform, Presences, ProfileChanged, Profiles, Receipt, Receipts, Relation, Requested, Revised, Revisions, ScheduledMessages, Sent, Sequences, Synced, Thread, Threads, Trimmed, TypingPush, Unread, Users } from "./model.js";
-import type { AccountGet, Block, BlockList, ContactRulesSet, ConversationGet, ConversationHide, ConversationList, ConversationSet, CursorsGet, Delivered, DeliveredMany, DeviceList, DeviceRemove, Edit, EditsGet, Follow, FollowList, FriendAnswer, FriendGroupList, FriendGroupSet, FriendList, FriendRemove, FriendRequest, FriendRequestList, FriendUpdate, GroupAttributeSet, GroupAttributesGet, GroupBan, GroupBanList, GroupCount, GroupCountersGet, GroupCreate, GroupDismiss, GroupGet, GroupInvite, GroupJoin, GroupJoinAnswer, GroupJoinList, GroupLeave, GroupMemberList, GroupMemberUpdate, GroupMute, GroupMuteAll, GroupRemove, GroupRole, GroupRulesSet, GroupTransfer, GroupUpdate, HideMessages, LiveJoin, LiveLeave, LiveLike, LiveSend, MentionsGet, PinMessage, PinsGet, PresenceSet, PresenceSubscribe, PresenceUnsubscribe, ProfileGet, ProfileSet, Pull, React, ReactionsGet, Read, ReceiptsGet, RelationGet, RevisionsGet, Schedule, ScheduledCancel, ScheduledList, Search, Send, Sync, ThreadFollow, ThreadGet, ThreadList, Typing, UnreadGet, Withdraw } from "./request.js";
+import type { LiveEnvelopeClaim, LiveGifts, LiveGiftsGet, RedEnvelopeShare } from "./gifts.js";
+import type { Account, Attribute, Attributes, Bans, Changed, Conversation, Conversations, Counter, Counters, Cursors, Devices, Edits, Found, FriendGroup, FriendGroups, FriendRequests, Friends, Group, GroupChanged, Groups, Hint, Joins, LiveBatch, LiveEnded, LiveJoined, LiveSent, Members, MembersChanged, MembersDone, MessagePush, Messages, Platform, Presences, ProfileChanged, Profiles, Receipt, Receipts, Relation, Requested, Revised, Revisions, ScheduledMessages, Sent, Sequences, Synced, Thread, Threads, Trimmed, TypingPush, Unread, Users } from "./model.js";
+import type { AccountGet, Block, BlockList, ChannelCreate, ChannelList, ContactRulesSet, ConversationGet, ConversationHide, ConversationList, ConversationSet, CursorsGet, Delivered, DeliveredMany, DeviceList, DeviceRemove, Edit, EditsGet, Follow, FollowList, FriendAnswer, FriendGroupList, FriendGroupSet, FriendList, FriendRemove, FriendRequest, FriendRequestList, FriendUpdate, GroupAttributeSet, GroupAttributesGet, GroupBan, GroupBanList, GroupCount, GroupCountersGet, GroupCreate, GroupDismiss, GroupGet, GroupInvite, GroupJoin, GroupJoinAnswer, GroupJoinList, GroupLeave, GroupMemberList, GroupMemberUpdate, GroupMute, GroupMuteAll, GroupRemove, GroupRole, GroupRulesSet, GroupTransfer, GroupUpdate, HideMessages, LiveJoin, LiveLeave, LiveLike, LiveSend, MentionsGet, PinMessage, PinsGet, PresenceSet, PresenceSubscribe, PresenceUnsubscribe, ProfileGet, ProfileSet, Pull, React, ReactionsGet, Read, ReceiptsGet, RelationGet, RevisionsGet, Schedule, ScheduledCancel, ScheduledList, Search, Send, Sync, ThreadFollow, ThreadGet, ThreadList, Typing, UnreadGet, Withdraw } from "./request.js";
 import type { Long } from "../wire.js";
 
 /** What a client sends. `rid` is chosen by the client, 1..2^31, and comes back in the answer. */
 export interface ClientFrame {
   rid?: number;
+  /**
+   * Idempotency key of a request that changes something: 16 bytes. A repetition with the same key
+   * has no effect, and gets the first response. Sends, cursors and queries need none.
+   */
+  key?: string;
+  /**
+   * The `at` of the newest message that the request names by its `seq`. A restored server gives
+   * known numbers to later messages, and this keeps the request away from them. 0: not checked.
+   */
+  asOf?: Long;
   /** Must be the first frame, within 5 s. Response: Connected. */
   connect?: Connect;
   /** Several frames at once, at most 64. Batches do not nest. */
@@ -157,6 +168,10 @@ export interface ClientFrame {
   groupCount?: GroupCount;
   /** Response: Counters. */
   groupCountersGet?: GroupCountersGet;
+  /** Response: Group. */
+  channelCreate?: ChannelCreate;
+  /** Response: Groups, the oldest first. */
+  channelList?: ChannelList;
   /** Response: Profiles. */
   profileGet?: ProfileGet;
   /** Response: Done. */
@@ -177,6 +192,10 @@ export interface ClientFrame {
   liveSend?: LiveSend;
   /** Likes are aggregated, not delivered individually. No response. */
   liveLike?: LiveLike;
+  /** Response: LiveGifts. */
+  liveGiftsGet?: LiveGiftsGet;
+  /** Response: RedEnvelopeShare. */
+  liveEnvelopeClaim?: LiveEnvelopeClaim;
 }
 /** Several frames at once. */
 export interface ClientBatch {
@@ -230,6 +249,9 @@ export interface ServerFrame {
   threads?: Threads;
   thread?: Thread;
   scheduledMessages?: ScheduledMessages;
+  groups?: Groups;
+  liveGifts?: LiveGifts;
+  redEnvelopeShare?: RedEnvelopeShare;
   /** Pushes. */
   message?: MessagePush;
   /** A message was edited, withdrawn, reacted to or pinned: its full new state. */
@@ -288,6 +310,11 @@ export interface Connected {
   limits?: Limits;
   /** When the token expires, in seconds since 1970. Send Renew before. */
   tokenExpiresAt?: Long;
+  /**
+   * The cluster's feature level; 0 from a server older than 0.4.0. Below 5, `key`, `as_of` and
+   * `seen` have no effect.
+   */
+  featureLevel?: number;
 }
 /** Limits that apply to the client. */
 export interface Limits {
@@ -424,6 +451,8 @@ export interface Responses {
   groupAttributesGet: Attributes;
   groupCount: Counter;
   groupCountersGet: Counters;
+  channelCreate: Group;
+  channelList: Groups;
   profileGet: Profiles;
   profileSet: Done;
   deviceList: Devices;
@@ -433,4 +462,6 @@ export interface Responses {
   liveJoin: LiveJoined;
   liveLeave: Done;
   liveSend: LiveSent;
+  liveGiftsGet: LiveGifts;
+  liveEnvelopeClaim: RedEnvelopeShare;
 }

@@ -1,5 +1,6 @@
 // @generated from model.proto by `npm run generate`. Do not edit.
 
+import type { LiveGifts } from "./gifts.js";
 import type { Long } from "../wire.js";
 
 /** What a device runs on. */
@@ -161,9 +162,9 @@ export interface Message {
 }
 /** What every member sees of a thread. */
 export interface ThreadSummary {
-  /** How many replies were sent, including those whose content is gone. */
+  /** How many replies it has. Recalled ones count, deleted and expired ones do not. */
   replies?: number;
-  /** The newest reply. */
+  /** The newest of them. */
   lastSeq?: Long;
   lastAt?: Long;
   lastSender?: string;
@@ -182,6 +183,8 @@ export interface Thread {
   unread?: Long;
   /** Its replies count in `Conversation.thread_unread`, and are pushed while the user is away. */
   following?: boolean;
+  /** In a private conversation, the peer's cursor in the thread. */
+  peerRead?: Long;
 }
 export interface Threads {
   threads?: Thread[];
@@ -228,6 +231,11 @@ export type GoneHow = "GONE_HOW_UNSPECIFIED" | "GONE_HOW_RECALLED" | "GONE_HOW_D
 export interface MessagePush {
   conversation: string;
   message: Message;
+  /**
+   * With a new message: its sender's read cursor, in the thread if it is a reply. Absent: the
+   * sender has read up to this message.
+   */
+  senderRead?: Long;
 }
 /** A message was stored. `duplicate`: it had been stored before, by an earlier try. */
 export interface Sent {
@@ -295,6 +303,12 @@ export interface Receipt {
   user: string;
   read?: Long;
   delivered?: Long;
+  /**
+   * If the user has read a thread: its root, and the user's cursor in it. `read` and `delivered`
+   * are still those of the conversation.
+   */
+  thread?: Long;
+  threadRead?: Long;
 }
 /** Who has read and received a message. */
 export interface Receipts {
@@ -408,6 +422,8 @@ export interface Conversation {
   activeAt?: Long;
   /** Unread replies in the threads that the user follows. `unread` leaves all replies out. */
   threadUnread?: Long;
+  /** Nothing counts as unread in it, as in a meeting. */
+  noUnread?: boolean;
 }
 export interface Conversations {
   conversations?: Conversation[];
@@ -419,6 +435,8 @@ export interface Unread {
   /** Without muted conversations. */
   badge?: Long;
   conversations?: number;
+  /** The sum of `thread_unread` over the listed conversations. The other fields leave replies out. */
+  threadUnread?: Long;
 }
 /** Presence status. */
 export type Status = "STATUS_OFFLINE" | "STATUS_ONLINE" | "STATUS_AWAY" | "STATUS_BUSY" | "STATUS_INVISIBLE";
@@ -527,6 +545,14 @@ export interface Group {
   member?: Member;
   /** In the response to the creator: users who could not be added. */
   failed?: MemberFailed[];
+  /** Present if it is a channel: the id of its community. */
+  community?: string;
+  /** It is a channel that only invited members of its community are in. */
+  private?: boolean;
+}
+export interface Groups {
+  groups?: Group[];
+  next?: string;
 }
 export interface Member {
   user: string;
@@ -706,6 +732,8 @@ export interface LiveBatch {
   /** Joins and leaves since the last batch. */
   came?: number;
   went?: number;
+  /** News of gifts and red envelopes, if there is any. */
+  gifts?: LiveGifts;
 }
 /** The client is in the live chat. */
 export interface LiveJoined {

@@ -12,10 +12,15 @@ export interface Send {
   cmid?: string;
   content?: Content;
   options?: Options;
+  /**
+   * The last message that the sender had seen when writing this one, in its thread if it is a
+   * reply; 0: none. Sending reads no further. Absent: a user has seen all, a back end nothing.
+   */
+  seen?: Long;
 }
 /**
  * Has the server send a message at a later time. Repeating it with the same cmid replaces the
- * message and its time, unless it has been sent.
+ * message and its time, or fails with `AlreadySent`.
  */
 export interface Schedule {
   send?: Send;
@@ -23,7 +28,7 @@ export interface Schedule {
   at?: Long;
 }
 export type ScheduledList = Record<string, never>;
-/** Removes a scheduled message that has not been sent. */
+/** Removes a scheduled message, or fails with `AlreadySent`. */
 export interface ScheduledCancel {
   cmid?: string;
 }
@@ -108,6 +113,16 @@ export interface Edit {
   conversation?: string;
   seq?: Long;
   content?: Content;
+  options?: EditOptions;
+}
+/** The options of a message that an edit can change. Absent fields are unchanged. */
+export interface EditOptions {
+  /** Replaces the mentioned users, unless it is empty. */
+  mentions?: string[];
+  mentionAll?: boolean;
+  data?: string;
+  /** Removes the mentioned users. */
+  clearMentions?: boolean;
 }
 /** Removes a message's content for all users. */
 export interface Withdraw {
@@ -197,8 +212,8 @@ export type UnreadGet = Record<string, never>;
 /** Finds messages of the user's conversations by words, the newest first. */
 export interface Search {
   /**
-   * All of them must be in the message, without case, whole or as parts of longer ones. At most 128
-   * bytes.
+   * All of them must be in the message, without case, whole or as parts of longer ones. Words
+   * between quotation marks are a phrase. At most 2048 bytes.
    */
   words?: string;
   /** Only in this conversation. */
@@ -247,10 +262,12 @@ export interface FriendRequestList {
 export type FriendGroupList = Record<string, never>;
 /** Makes, renames or removes a friend group. */
 export interface FriendGroupSet {
-  /** 0: makes one. */
+  /** 0: makes one. Groups are numbered from 1. */
   number?: number;
   /** Empty: removes it. */
   name?: string;
+  /** The request means an existing group even if `number` is 0, which older servers gave out. */
+  existing?: boolean;
 }
 export interface RelationGet {
   user?: string;
@@ -294,6 +311,28 @@ export interface GroupCreate {
    * rule that is zero.
    */
   hasPresence?: boolean;
+}
+/** Creates a channel in a community. It is renamed by GroupUpdate and deleted by GroupDismiss. */
+export interface ChannelCreate {
+  /** The community. */
+  group?: string;
+  /** The channel's own id as a group. Empty: generated. */
+  id?: string;
+  name?: string;
+  avatar?: string;
+  about?: string;
+  custom?: Record<string, string>;
+  /** Only the community's owner, the creator and invited members are in it. */
+  private?: boolean;
+  /** Members of the community to invite into a private channel. */
+  members?: string[];
+  /** Idempotency key, 16 bytes. */
+  key?: string;
+}
+/** Lists the channels of a community, without the private ones that the user is not in. */
+export interface ChannelList {
+  /** The community. */
+  group?: string;
 }
 export interface GroupGet {
   group?: string;

@@ -9,6 +9,10 @@ import type { Requester } from "../wire.js";
 export interface Context {
   user: string;
   host: Host;
+  /** The server's time, by which messages expire and mutes end. */
+  serverNow(): number;
+  /** The cluster's feature level; 0 before the first connect. */
+  level(): number;
   events: Events;
   storage: Storage;
   archive: Archive;

@@ -1,17 +1,20 @@
 // State of one conversation for one user.
 
 import { groupOf, peerOf } from "../ids.js";
-import { readMessage, threadOf, type Log, type Message } from "./log.js";
-import { long, type Content, type Options, type WireConversation } from "../wire.js";
+import { type Content, long, type Options, type WireConversation } from "../wire.js";
+import { MARKS, messageAfter, type OwnState, stateAfter, type WaitingChange } from "./change.js";
+import type { Attempted } from "./failure.js";
+import { expired, Log, type Message, readMessage, threadOf } from "./log.js";
 
-/** Cursors of others kept for one conversation. */
-const CURSORS_MAX = 500;
+/** Cursors of others kept for one conversation or thread. */
+export const CURSORS_MAX = 500;
+/** Threads of one conversation whose cursors are kept. */
+const THREAD_CURSORS_MAX = 200;
 
-/** The bits of a conversation's `marks` that this client gives a meaning. */
-export const MARKS = { unread: 2, archived: 4 } as const;
+const NOTHING: OwnState = { read: 0, unread: 0, threadUnread: 0, mentioned: false, pinned: false, marks: 0, mutedUntil: 0, draft: "", listed: false };
 
 /** A message of one's own that is not acknowledged yet. */
-export interface Outgoing {
+export interface Outgoing extends Attempted {
   cmid: string;
   content: Content;
   options: Options;
@@ -24,6 +27,10 @@ export interface Outgoing {
   failureName?: string;
   /** Present until its file is uploaded. `content` has only the file's name and size so far. */
   upload?: { name: string; id?: string; sentBytes: number };
+  /** The last message that the device had when this one was written. Sending reads no further. */
+  seen?: number;
+  /** A message that is later than this is not one that `seen` or the options meant. */
+  asOf?: number;
 }
 
 /** A thread, as the user sees it. */
@@ -41,16 +48,35 @@ export interface Thread {
   following: boolean;
 }
 
-/** The stored form of a conversation. */
-export type ConversationRow = Partial<Conversation> & { peerCursor: Cursor | undefined };
-
 /** A member's delivery and read cursors. */
 export interface Cursor {
   read: number;
   delivered: number;
 }
 
-/** Where a conversation stands. Everything is kept up to date by the client; take it as read-only. */
+/** The last message that the event `message` has passed. */
+export interface Announced {
+  seq: number;
+  at: number;
+  /** The history was fetched anew, so `seq` may be that of another message. */
+  isDoubtful?: boolean;
+}
+
+/** What is stored of a conversation, beside its `confirmed` state. */
+const STORED = ["title", "avatar", "head", "first", "revision", "at", "delivered", "members", "role", "countsUnread", "isDescribed", "announced"] as const;
+
+/** The stored form of a conversation. */
+export type ConversationRow = Partial<Pick<Conversation, (typeof STORED)[number] | "last"> & OwnState> & {
+  peerCursor?: Cursor;
+  /** How 0.3.0 noted that the server lacks `read`, or `draft`. */
+  hasUnsentRead?: boolean;
+  drafting?: boolean;
+};
+
+/**
+ * Where a conversation stands, with the user's waiting changes. Everything is kept up to date by the client; take it as
+ * read-only.
+ */
 export class Conversation {
   /** The other one, in a private conversation. */
   readonly peer: string | undefined;
@@ -66,12 +92,12 @@ export class Conversation {
   /** The time of the last message, or of joining if that was later. */
   at = 0;
   read = 0;
-  /** The server does not have `read` yet. */
-  hasUnsentRead = false;
   delivered = 0;
   unread = 0;
   /** Unread replies in the threads that the user follows. `unread` leaves all replies out. */
   threadUnread = 0;
+  /** Whether messages count as unread, which they do not in a meeting. Undefined: the server has not said. */
+  countsUnread: boolean | undefined;
   members = 0;
   pinned = false;
   /** The user's own marks, as bits. */
@@ -80,11 +106,9 @@ export class Conversation {
   mutedUntil = 0;
   /** What was begun to be written, here or on another device. */
   draft = "";
-  /** The local draft is newer than the server's. */
-  drafting = false;
   /** An unread message means the user. */
   mentioned = false;
-  listed = true;
+  listed = false;
   role: string | undefined;
   last: Message | undefined;
   /** The messages; only while it is open, and for some time after. */
@@ -93,6 +117,18 @@ export class Conversation {
   readonly cursors = new Map<string, Cursor>();
   /** The threads that were fetched, by root. */
   readonly threads = new Map<number, Thread>();
+  announced: Announced | undefined;
+  /** The state as the server has it. The fields of the same names add the waiting changes. */
+  confirmed = NOTHING;
+  /** Whether the server has described it. Otherwise only pushes have told of it. */
+  isDescribed = false;
+  /** Rises with each description, so that a response can tell whether it was overtaken. */
+  descriptions = 0;
+  private confirmedLast: Message | undefined;
+  private readonly confirmedThreads = new Map<number, Thread>();
+  /** By root, how far others have read a thread. */
+  private readonly threadCursors = new Map<number, Map<string, number>>();
+  private changes: WaitingChange[] = [];
 
   constructor(
     readonly id: string,
@@ -100,6 +136,17 @@ export class Conversation {
   ) {
     this.peer = peerOf(id, me);
     this.group = groupOf(id);
+    if (this.peer !== undefined) this.countsUnread = true;
+  }
+
+  /** Whether the server has it for this user, as far as the client knows. */
+  get exists(): boolean {
+    return this.head > 0 || this.confirmed.listed;
+  }
+
+  /** Whether the messages here end before the newest, as after a jump. */
+  get hasNewer(): boolean {
+    return this.log?.isDetached === true;
   }
 
   /** Whether the user has marked it as unread, or archived it. */
@@ -118,56 +165,95 @@ export class Conversation {
     return this.outgoing.filter(({ options }) => threadOf(options) === root);
   }
 
+  /** How many members, apart from the user and its sender, have read and received a message. */
+  receipts(of: number | Message): { read: number; delivered: number } {
+    const { seq, sender = this.me, thread }: Partial<Message> & { seq: number } = typeof of === "number" ? (this.find(of) ?? { seq: of }) : of;
+    const readers = this.readers({ seq, sender, thread });
+    const received = [...this.cursors].filter(([user, { delivered }]) => user !== this.me && user !== sender && delivered >= seq);
+    return { read: readers.length, delivered: new Set([...readers, ...received.map(([user]) => user)]).size };
+  }
+
+  /** The members, apart from the user and its sender, who have read a message. A reply is read in its thread. */
+  readers({ seq, sender, thread }: Pick<Message, "seq" | "sender" | "thread">): string[] {
+    const cursors = thread === undefined ? [...this.cursors].map(([user, { read }]) => [user, read] as const) : [...(this.threadCursors.get(thread) ?? [])];
+    return cursors.filter(([user, read]) => user !== this.me && user !== sender && read >= seq).map(([user]) => user);
+  }
+
+  /** The messages with the user's waiting changes. */
+  readonly withChanges = (messages: Message[]): Message[] => {
+    const changes = this.changes.filter((change) => "seq" in change && change.kind !== "read");
+    return changes.length === 0 ? messages : messages.flatMap((message) => messageAfter(message, changes) ?? []);
+  };
+
+  /** A message as the server has it, if it is in memory. */
+  find(seq: number): Message | undefined {
+    return this.confirmedLast?.seq === seq ? this.confirmedLast : (this.log?.find(seq) ?? this.confirmedThreads.get(seq)?.message);
+  }
+
+  /** A time of the server's that the message with this `seq` is not later than. */
+  timeOf(seq: number): number | undefined {
+    return this.find(seq)?.at || (seq <= this.head && this.at) || undefined;
+  }
+
+  /** Up to where the device has the messages, or those of a thread. */
+  seen(root?: number): number {
+    const reply = root === undefined ? undefined : this.timeline(root).at(-1);
+    return Math.min(this.head, reply?.seq ?? this.log?.high ?? this.head);
+  }
+
+  /** A log that is empty, in front of what follows `high`. */
+  newLog(high = 0): Log {
+    return new Log(high, this.withChanges);
+  }
+
   /** Takes what the server says of it. The head never goes back: false if a push was ahead of this. */
   update(wire: WireConversation): boolean {
     const head = long(wire.head);
+    this.isDescribed = true;
+    this.descriptions += 1;
     this.first = Math.max(1, this.first, long(wire.first), long(wire.firstVisible));
     this.revision = Math.max(this.revision, long(wire.revision));
-    this.read = Math.max(this.read, long(wire.read));
     this.delivered = Math.max(this.delivered, long(wire.delivered));
     this.title = wire.title ?? "";
     this.avatar = wire.avatar ?? "";
     this.members = wire.members ?? 0;
-    this.pinned = wire.pinned ?? false;
-    this.marks = wire.marks ?? 0;
-    this.mutedUntil = long(wire.mutedUntil);
-    if (!this.drafting) this.draft = wire.draft ?? "";
     this.role = wire.role;
     if (this.peer !== undefined) this.cursor(this.peer, { read: long(wire.peerRead), delivered: long(wire.peerDelivered) });
-    if (head < this.head) return false;
 
-    this.listed = wire.listed ?? false;
+    const read = Math.max(this.confirmed.read, long(wire.read));
+    const settings = { read, pinned: wire.pinned ?? false, marks: wire.marks ?? 0, mutedUntil: long(wire.mutedUntil), draft: wire.draft ?? "" };
+    if (head < this.head) {
+      this.confirm(settings);
+      return false;
+    }
+
     this.head = head;
     this.at = long(wire.activeAt ?? wire.at);
-    this.unread = this.read >= head ? 0 : long(wire.unread);
-    this.threadUnread = long(wire.threadUnread);
-    this.mentioned = this.read < head && (wire.mentioned ?? false);
-
     const last = wire.last && readMessage(wire.last);
-    if (last === undefined || last.seq !== this.last?.seq || last.revision >= this.last.revision) this.last = last;
-    return true;
+    const known = this.confirmedLast;
+    if (last === undefined || last.seq !== known?.seq || last.revision >= known.revision) this.confirmedLast = last;
+
+    const isRead = read >= head;
+    const counts = { unread: isRead ? 0 : long(wire.unread), threadUnread: long(wire.threadUnread), mentioned: !isRead && wire.mentioned === true };
+    this.confirm({ ...settings, ...counts, listed: wire.listed ?? false });
+    // Its counts are from before the cursor moved.
+    return isRead || read === long(wire.read);
   }
 
-  /** Counts a message that is new. `isSentNow`: it is known not to be a scheduled one, which reads nothing. */
-  saw(message: Message, isSentNow = false): void {
+  /** Counts a message that is new. `isBlocked`: the user has blocked its sender. */
+  saw(message: Message, isBlocked: boolean): void {
     if (message.seq <= this.head) return;
-    const hadPeerReadAll = this.receipts(this.head).read > 0;
     this.head = message.seq;
     this.at = Math.max(this.at, message.at);
-    this.last = message;
-    this.listed = true;
-    if (message.thread !== undefined || message.seq <= this.read) return;
+    this.confirmedLast = message;
 
-    if (message.sender === this.me) {
-      if (isSentNow || this.unread === 0) this.readTo(message.seq);
-      return;
-    }
+    const { read, unread, mentioned } = this.confirmed;
     const { mentions, mentionAll, noUnread } = message.options;
-    // As on the server, a group's notices have no sender and do not count.
-    if (message.sender !== "" && noUnread !== true) this.unread += 1;
-    if (mentionAll === true || mentions?.includes(this.me) === true) this.mentioned = true;
-    // Sending reads all before it, unless the message was scheduled. Where that matters, the server must say.
-    if (message.sender === this.peer && hadPeerReadAll) this.cursor(message.sender, { read: message.seq, delivered: message.seq });
+    // A group's notices have no sender.
+    const isNews = message.sender !== this.me && message.sender !== "" && message.thread === undefined && message.seq > read;
+    const counts = isNews && noUnread !== true && this.countsUnread === true;
+    const meansUser = isNews && this.group !== undefined && !isBlocked && (mentionAll === true || mentions?.includes(this.me) === true);
+    this.confirm({ listed: true, unread: unread + Number(counts), mentioned: mentioned || meansUser });
   }
 
   /** Takes a message that was changed. */
@@ -179,36 +265,70 @@ export class Conversation {
 
   /** Changes the copies of single messages that lie outside the log. `undefined` removes one. */
   editCopies(change: (message: Message) => Message | undefined): void {
-    this.last &&= change(this.last);
-    for (const thread of this.threads.values()) thread.message &&= change(thread.message);
+    this.confirmedLast &&= change(this.confirmedLast);
+    for (const thread of this.confirmedThreads.values()) thread.message &&= change(thread.message);
+    this.show();
   }
 
-  /** Forgets what the server has said of its messages, so that `update` may go back. */
+  /** Takes what the server says of a thread. */
+  sawThread(thread: Thread): void {
+    this.confirmedThreads.set(thread.root, thread);
+    this.show();
+  }
+
+  /** Forgets the threads that the server does not list any more. */
+  dropThreads(isGone: (thread: Thread) => boolean): void {
+    for (const thread of this.confirmedThreads.values()) {
+      if (isGone(thread)) this.confirmedThreads.delete(thread.root);
+    }
+    this.show();
+  }
+
+  /** Takes a part of the server's state. */
+  confirm(state: Partial<OwnState>): void {
+    this.confirmed = { ...this.confirmed, ...state };
+    this.show();
+  }
+
+  /** The changes that wait, in order. */
+  get waiting(): readonly WaitingChange[] {
+    return this.changes;
+  }
+
+  /** Begins or ends to show a change. */
+  setWaiting(change: WaitingChange, isWaiting: boolean): void {
+    const others = this.changes.filter(({ id }) => id !== change.id);
+    this.changes = isWaiting ? [...others, change].sort((a, b) => a.order - b.order) : others;
+    this.show();
+  }
+
+  /** Forgets what the server has said of it, so that `update` may go back. */
   rewind(): void {
-    Object.assign(this, { head: 0, first: 1, revision: 0, delivered: 0, unread: 0, threadUnread: 0, mentioned: false, last: undefined });
-    if (!this.hasUnsentRead) this.read = 0;
+    Object.assign(this, { head: 0, first: 1, revision: 0, delivered: 0, isDescribed: false });
+    this.confirmedLast = undefined;
     this.cursors.clear();
-    this.threads.clear();
+    this.threadCursors.clear();
+    this.confirmedThreads.clear();
+    this.confirm(NOTHING);
   }
 
-  /** What is stored of it. */
+  /** What is stored of it. The waiting changes have rows of their own. */
   row(): ConversationRow {
-    const { id: _id, me: _me, peer, group: _group, log: _log, outgoing: _outgoing, threads: _threads, cursors, ...fields } = this;
-    return { ...fields, peerCursor: cursors.get(peer ?? "") };
+    const fields = Object.fromEntries(STORED.map((name) => [name, this[name]]));
+    return { ...fields, ...this.confirmed, last: this.confirmedLast, peerCursor: this.cursors.get(this.peer ?? "") };
   }
 
-  restore({ peerCursor, ...fields }: ConversationRow): void {
-    Object.assign(this, fields);
-    if (peerCursor !== undefined && this.peer !== undefined) this.cursors.set(this.peer, peerCursor);
+  restore(row: ConversationRow): void {
+    const pick = (names: readonly string[]) => Object.fromEntries(Object.entries(row).filter(([name]) => names.includes(name)));
+    Object.assign(this, { isDescribed: true }, pick(STORED));
+    this.confirmedLast = row.last && expired(row.last, 0);
+    if (row.peerCursor !== undefined && this.peer !== undefined) this.cursors.set(this.peer, row.peerCursor);
+    this.confirm(pick(Object.keys(NOTHING)));
   }
 
-  /** The user has read up to `seq`, here or elsewhere. */
+  /** The server has the user's cursor at `seq`. */
   readTo(seq: number): void {
-    if (seq <= this.read) return;
-    this.read = seq;
-    if (seq < this.head) return;
-    this.unread = 0;
-    this.mentioned = false;
+    if (seq > this.confirmed.read) this.confirm(seq < this.head ? { read: seq } : { read: seq, unread: 0, mentioned: false });
   }
 
   /** Another member's cursor advanced. */
@@ -221,15 +341,47 @@ export class Conversation {
     });
   }
 
-  /** How many others have read, and received, the message. */
-  receipts(seq: number): { read: number; delivered: number } {
-    let read = 0;
-    let delivered = 0;
-    for (const [user, cursor] of this.cursors) {
-      if (user === this.me) continue;
-      if (cursor.read >= seq) read += 1;
-      if (cursor.delivered >= seq) delivered += 1;
+  /** Another member's cursor in a thread advanced. */
+  threadCursor(root: number, user: string, read: number): void {
+    const cursors = this.threadCursors.get(root) ?? new Map<string, number>();
+    if (cursors.has(user) || cursors.size < CURSORS_MAX) cursors.set(user, Math.max(cursors.get(user) ?? 0, read));
+
+    // The thread that has been quiet for longest goes first.
+    this.threadCursors.delete(root);
+    this.threadCursors.set(root, cursors);
+    const [oldest = root] = this.threadCursors.keys();
+    if (this.threadCursors.size > THREAD_CURSORS_MAX) this.threadCursors.delete(oldest);
+  }
+
+  /** A member has left. */
+  forgetMember(user: string): void {
+    this.cursors.delete(user);
+    for (const cursors of this.threadCursors.values()) cursors.delete(user);
+  }
+
+  /** Sets the public fields: the server's state, with the waiting changes. */
+  private show(): void {
+    const { changes, head } = this;
+    Object.assign(this, changes.reduce((state, change) => stateAfter(state, head, change), this.confirmed));
+    this.last = this.confirmedLast && messageAfter(this.confirmedLast, changes);
+
+    this.threads.clear();
+    for (const [root, thread] of this.confirmedThreads) this.threads.set(root, { ...thread, message: thread.message && messageAfter(thread.message, changes) });
+    for (const change of changes) this.showInThread(change);
+  }
+
+  private showInThread(change: WaitingChange): void {
+    if (change.kind !== "follow" && (change.kind !== "read" || change.thread === undefined)) return;
+    const thread = this.threads.get(change.kind === "read" ? (change.thread ?? 0) : change.seq);
+    const share = (): number => (thread?.following === true ? thread.unread : 0);
+    // After a restart, the threads are not known until they are fetched.
+    const before = thread === undefined && change.kind === "read" ? change.count : share();
+
+    if (thread !== undefined && change.kind === "follow") thread.following = change.on;
+    if (thread !== undefined && change.kind === "read" && change.seq > thread.read) {
+      thread.read = change.seq;
+      if (change.seq >= thread.lastSeq) thread.unread = 0;
     }
-    return { read, delivered };
+    this.threadUnread = Math.max(0, this.threadUnread - before + share());
   }
 }

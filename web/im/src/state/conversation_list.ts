@@ -1,18 +1,20 @@
 // All conversations of the account, and how they follow what the server says of them.
 
 import { Backlog } from "../backlog.js";
-import { RequestError } from "../link.js";
+import { LEVEL_KEYS } from "../repetition.js";
+import { isError } from "../request_error.js";
 import { CACHE, CACHE_FORMAT, type Transaction } from "../store/storage.js";
 import { Table } from "../store/table.js";
-import type { WireConversation } from "../wire.js";
+import { long, type WireConversation } from "../wire.js";
 import type { Context } from "./context.js";
 import { Conversation, type ConversationRow } from "./conversation.js";
-import { Log } from "./log.js";
 
 const PAGE = 100;
 /** The top of the list is stored once more, so that it shows before thousands of rows are read. */
 const FIRST_SCREEN = `${CACHE}firstScreen/${CACHE_FORMAT}`;
 const FIRST_SCREEN_ROWS = 30;
+/** How often a conversation is asked for when other news of it keeps overtaking the response. */
+const REFRESH_TRIES_MAX = 3;
 
 export class ConversationList {
   readonly all = new Map<string, Conversation>();
@@ -23,6 +25,10 @@ export class ConversationList {
   readonly stale = new Backlog((id) => this.refresh(id));
   /** Whether there is a first screen, from the store or the server. */
   hasFirstPage = false;
+  /** The stored rows in which 0.3.0 has left a read mark or a draft unsent. */
+  readonly unsentRows = new Map<string, ConversationRow>();
+  /** Empty conversations that were only looked at, or that were left. They keep their identity in case they begin. */
+  private readonly blanks = new Map<string, Conversation>();
 
   /** `updated` is called with a conversation that the server has described, and says whether it has new revisions. */
   constructor(
@@ -31,28 +37,38 @@ export class ConversationList {
   ) {
     const rowOf = (id: string): ConversationRow | undefined => {
       const conversation = this.all.get(id);
-      return conversation !== undefined && (conversation.head > 0 || conversation.draft !== "") ? conversation.row() : undefined;
+      return conversation !== undefined && (conversation.exists || conversation.confirmed.draft !== "") ? conversation.row() : undefined;
     };
-    const firstScreen = () => this.sorted().slice(0, FIRST_SCREEN_ROWS).filter(({ head }) => head > 0).map((one) => [one.id, one.row()]);
+    const firstScreen = () => this.sorted().slice(0, FIRST_SCREEN_ROWS).filter(({ exists }) => exists).map((one) => [one.id, one.row()]);
     this.table = new Table(context.storage, "conversations", rowOf, () => context.storage.touch(FIRST_SCREEN, firstScreen));
   }
 
-  /** A conversation; one that has not begun is empty. */
+  /** A conversation to look at; one that has not begun is empty. */
+  peek(id: string): Conversation {
+    const conversation = this.all.get(id) ?? this.blanks.get(id) ?? new Conversation(id, this.context.user);
+    if (!this.all.has(id)) this.blanks.set(id, conversation);
+    return conversation;
+  }
+
+  /** A conversation to change, which is in `all` from now on. Only the server or a message puts it on the list. */
   get(id: string): Conversation {
-    const conversation = this.all.get(id) ?? new Conversation(id, this.context.user);
+    const conversation = this.peek(id);
+    this.blanks.delete(id);
     this.all.set(id, conversation);
     return conversation;
   }
 
   /** Those of the list, in no order. */
   listed(): Conversation[] {
-    return [...this.all.values()].filter(({ listed, head, group, outgoing }) => outgoing.length > 0 || (listed && (head > 0 || group !== undefined)));
+    return [...this.all.values()].filter(({ listed, outgoing }) => listed || outgoing.length > 0);
   }
 
   /** Those of the list, pinned ones first, then the newest. */
   sorted(): Conversation[] {
     const timeOf = ({ at, outgoing }: Conversation): number => Math.max(at, outgoing.at(-1)?.at ?? 0);
-    return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (a.id < b.id ? 1 : -1));
+    // The server compares user by user, so the separator must come before any letter of an id.
+    const keyOf = ({ id }: Conversation): string => id.replaceAll(":", " ");
+    return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (keyOf(a) < keyOf(b) ? 1 : -1));
   }
 
   async restoreFirstScreen(transaction: Transaction): Promise<void> {
@@ -64,7 +80,8 @@ export class ConversationList {
 
   restore(id: string, row: ConversationRow): void {
     // One of the first screen may have been changed since.
-    if (this.get(id).head === 0) this.get(id).restore(row);
+    if (!this.get(id).exists) this.get(id).restore(row);
+    if (row.hasUnsentRead === true || row.drafting === true) this.unsentRows.set(id, row);
   }
 
   /** Stores a conversation that has changed, and tells the listeners. */
@@ -79,7 +96,13 @@ export class ConversationList {
     const conversation = this.get(wire.id);
     const { first, revision } = conversation;
 
-    if (!conversation.update(wire)) this.stale.add(wire.id);
+    // An older server does not say which conversations count, but a count shows it.
+    if (this.context.level() >= LEVEL_KEYS) conversation.countsUnread = wire.noUnread !== true;
+    else if (long(wire.unread) > 0) conversation.countsUnread = true;
+
+    // Joining a group again brings back what was cleared. Only a fresh response can tell that from an old one.
+    const seesMore = wire.firstVisible !== undefined && long(wire.firstVisible) < first;
+    if (!conversation.update(wire) || seesMore) this.stale.add(wire.id);
     if (conversation.first > first) this.trim(wire.id, conversation.first);
     this.table.touch(wire.id);
     this.updated(conversation, conversation.revision > revision);
@@ -114,18 +137,45 @@ export class ConversationList {
     const conversation = this.all.get(id);
     if (conversation === undefined) return;
 
-    conversation.rewind();
-    conversation.listed = false;
-    conversation.draft = "";
-    conversation.log = this.open.has(id) ? new Log() : undefined;
-    if (!this.open.has(id) && conversation.outgoing.length === 0) this.all.delete(id);
+    this.forget(conversation);
+    if (!this.open.has(id) && conversation.outgoing.length + conversation.waiting.length === 0) {
+      this.all.delete(id);
+      this.blanks.set(id, conversation);
+    }
     this.changed(id);
   }
 
-  /** A message is gone or was read. Only the server knows whether it counted as unread. */
+  /** A message is gone or was read. Only the server knows whether it counted as unread, or meant the user. */
   recount(id: string): void {
-    const conversation = this.all.get(id);
-    if (conversation !== undefined && conversation.unread + conversation.threadUnread > 0) this.stale.add(id);
+    const { unread = 0, threadUnread = 0, mentioned = false } = this.all.get(id)?.confirmed ?? {};
+    if (unread + threadUnread > 0 || mentioned) this.stale.add(id);
+  }
+
+  /** Fetches a conversation. After a failure, the next sync reports it. */
+  async refresh(id: string, tries = 1): Promise<void> {
+    const conversation = this.peek(id);
+    const { head, first, confirmed, descriptions, exists } = conversation;
+    const wire = await this.context.requestInBackground("conversationGet", { conversation: id }).catch((error: unknown) => {
+      if (isError(error, "ConversationNotFound")) return undefined;
+      throw error;
+    });
+
+    // What came meanwhile may be newer than the response, and so may a removal.
+    const isOvertaken = conversation.descriptions !== descriptions;
+    if (isOvertaken && tries < REFRESH_TRIES_MAX) return this.refresh(id, tries + 1);
+    if (wire === undefined) {
+      if (exists && !isOvertaken && head === conversation.head) this.remove(id);
+      return;
+    }
+
+    // The response is later than all that was known before the request. If it has less, the conversation began anew.
+    if (!isOvertaken && (long(wire.head) < head || long(wire.firstVisible ?? first) < first)) {
+      this.context.archive.remove(id);
+      this.forget(conversation);
+    }
+    if (long(wire.read) < confirmed.read && conversation.confirmed.read === confirmed.read) conversation.confirm({ read: 0 });
+    this.update(wire);
+    this.changed(id);
   }
 
   /** Fetches the newest conversations, for the first screen. */
@@ -155,8 +205,9 @@ export class ConversationList {
 
     for (const [id, head] of unseen) {
       // One that is open may only be hidden from the list.
+      const conversation = this.all.get(id);
       if (this.open.has(id)) this.stale.add(id);
-      else if (head > 0 && head === this.all.get(id)?.head) this.remove(id);
+      else if (conversation?.exists === true && head === conversation.head) this.remove(id);
     }
   }
 
@@ -167,15 +218,10 @@ export class ConversationList {
     this.context.events.emit("conversations");
   }
 
-  private async refresh(id: string): Promise<void> {
-    const head = this.all.get(id)?.head ?? 0;
-    try {
-      this.update(await this.context.requestInBackground("conversationGet", { conversation: id }));
-      this.changed(id);
-    } catch (error) {
-      // After any other failure, the next sync reports the conversation.
-      const isGone = error instanceof RequestError && error.errorName === "ConversationNotFound";
-      if (isGone && head > 0 && head === this.all.get(id)?.head) this.remove(id);
-    }
+  private forget(conversation: Conversation): void {
+    conversation.rewind();
+    conversation.descriptions += 1;
+    conversation.announced &&= { ...conversation.announced, isDoubtful: true };
+    conversation.log = this.open.has(conversation.id) ? conversation.newLog() : undefined;
   }
 }

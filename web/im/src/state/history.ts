@@ -3,11 +3,12 @@
 import { Backlog } from "../backlog.js";
 import type { Page } from "../store/archive.js";
 import { long, type Messages } from "../wire.js";
+import { spellingOf } from "./change.js";
 import { type Context, ignore } from "./context.js";
 import type { Conversation } from "./conversation.js";
 import type { ConversationList } from "./conversation_list.js";
 import { Expiry } from "./expiry.js";
-import { expired, expiryOf, Log, type Message, readMessage } from "./log.js";
+import { expired, expiryOf, type Message, readMessage } from "./log.js";
 
 /** A gap in pushed messages may close by itself for this long. */
 const GAP_MS = 300;
@@ -32,14 +33,17 @@ export class History {
   /** Conversations with a log, the longest unused first. */
   private readonly recent = new Set<string>();
   private resets = 0;
+  /** The latest jump of each conversation, while it waits for its page. */
+  private readonly jumps = new Map<string, object>();
 
-  /** `fetched` is called with the messages of each page from the server. */
+  /** `fetched` is called with the messages of each page from the server, and `erased` after an expiry. */
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
     private readonly fetched: (conversation: Conversation, messages: Message[]) => void,
+    private readonly erased: () => void,
   ) {
-    this.expiry = new Expiry(context.host, (id, now) => this.expire(id, now));
+    this.expiry = new Expiry(context, (id, now) => this.expire(id, now));
   }
 
   end(): void {
@@ -52,6 +56,8 @@ export class History {
   async enter(conversation: Conversation): Promise<void> {
     this.conversations.open.add(conversation.id);
     this.keepRecent(conversation.id);
+    this.jumps.delete(conversation.id);
+    if (conversation.hasNewer) conversation.log = undefined;
 
     if (conversation.log === undefined && this.context.storage.isUsable) {
       const page = await this.context.archive.page(conversation.id, PAGE);
@@ -67,7 +73,52 @@ export class History {
 
   leave(id: string): void {
     this.conversations.open.delete(id);
-    this.conversations.all.get(id)?.log?.shorten(LOG_CLOSED_MAX);
+    this.jumps.delete(id);
+
+    const conversation = this.conversations.all.get(id);
+    if (conversation?.hasNewer === true) conversation.log = undefined;
+    conversation?.log?.shorten(LOG_CLOSED_MAX);
+  }
+
+  /** Enters a conversation with the messages around `seq`. Returns that message, if the user can see it. */
+  async jump(conversation: Conversation, seq: number): Promise<Message | undefined> {
+    const { id, log } = conversation;
+    const jump = {};
+    this.conversations.open.add(id);
+    this.keepRecent(id);
+    this.jumps.set(id, jump);
+
+    const isHere = log !== undefined && log.low <= seq && seq <= log.high;
+    const stored = isHere ? undefined : await this.context.archive.around(id, seq, PAGE / 2, PAGE / 2);
+    const page = isHere ? undefined : (stored ?? (await this.pullUp(conversation, Math.max(1, seq - PAGE / 2), PAGE)));
+    // The application has gone elsewhere meanwhile.
+    if (this.jumps.get(id) !== jump) return undefined;
+    this.jumps.delete(id);
+
+    if (page !== undefined && page.low <= seq && seq <= page.high) this.beginLog(conversation, page, true);
+    this.catchUp(conversation).catch(ignore);
+    return conversation.log?.messages.find((message) => message.seq === seq);
+  }
+
+  /** Adds newer messages after a jump, until one belongs to `timeline(root)`; false when the newest is here. */
+  async newer(conversation: Conversation, root?: number): Promise<boolean> {
+    const { id, log } = conversation;
+
+    let messages: Message[] = [];
+    while (log?.isDetached === true && log === conversation.log && messages.every(({ thread }) => thread !== root)) {
+      const low = log.high + 1;
+      const page = (await this.context.archive.around(id, low, 0, PAGE - 1)) ?? (await this.pullUp(conversation, low, PAGE));
+      if (log.high + 1 !== low) continue;
+
+      messages = this.unexpired(id, page.messages);
+      log.isDetached = page.high >= low && page.high < conversation.head;
+      log.extend(messages, page.high);
+      log.shorten(LOG_MAX);
+      log.revision = Math.min(log.revision, page.revision);
+      this.conversations.changed(id);
+    }
+    if (log !== undefined) this.catchUp(conversation).catch(ignore);
+    return conversation.hasNewer;
   }
 
   /** Takes a message that was pushed or acknowledged. Call it before the conversation counts it. */
@@ -87,9 +138,9 @@ export class History {
   /** Takes the push of a changed message. */
   change(conversation: Conversation, pushed: Message): void {
     // Pushes do not say which reactions are the user's. The old ones stand in until the revisions are fetched.
-    const old = conversation.log?.messages.find(({ seq }) => seq === pushed.seq);
+    const old = conversation.log?.find(pushed.seq);
     if (old !== undefined && old.revision > 0 && old.revision >= pushed.revision) return;
-    const message = { ...pushed, ownReactions: old?.ownReactions.filter((reaction) => reaction in pushed.reactions) ?? [] };
+    const message = { ...pushed, ownReactions: old === undefined ? [] : ownReactionsOf(conversation, old, pushed) };
 
     conversation.changed(message);
     this.context.archive.change(conversation.id, [message]);
@@ -114,15 +165,18 @@ export class History {
 
     let messages: Message[] = [];
     while (messages.every(({ thread }) => thread !== undefined)) {
-      if (log.low <= conversation.first || log.messages.length >= LOG_MAX || log !== conversation.log) return false;
+      if (log.low <= conversation.first || log !== conversation.log) return false;
+      // Only an application that jumps knows how to get back to the newest messages.
+      if (log.confirmed.length >= LOG_MAX && !log.isJumped) return false;
 
       const high = log.low - 1;
       const stored = this.context.storage.isUsable ? await this.context.archive.page(id, PAGE, high) : undefined;
       const page = stored ?? (await this.pullDown(conversation, high));
-      if (log.low > high + 1) continue;
+      if (log.low !== high + 1) continue;
 
       messages = this.unexpired(id, page.messages);
       log.prepend(messages, page.low);
+      if (log.isJumped) log.cutEnd(LOG_MAX);
       log.revision = Math.min(log.revision, page.revision);
       this.conversations.changed(id);
     }
@@ -178,26 +232,19 @@ export class History {
     }
   }
 
-  /** Fetches how far the others have come. */
-  async cursors(conversation: Conversation): Promise<void> {
-    const page = await this.context.request("cursorsGet", { conversation: conversation.id, limit: PULL_PAGE });
-    for (const { user, read, delivered } of page.cursors ?? []) {
-      if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered) });
-    }
-    this.conversations.changed(conversation.id);
-  }
-
   /** Makes up for what an earlier run did not get to: changes that it knew of, and expiry. */
   async checkArchive(): Promise<void> {
     const { archive } = this.context;
     if (archive.isStale) archive.clear();
 
-    for (const [id, { ranges, revision, expiresAt }] of await archive.coverages()) {
+    const coverages = await archive.coverages();
+    for (const [id, { ranges, revision, expiresAt }] of coverages) {
       const { first = 1, revision: latest = 0 } = this.conversations.all.get(id) ?? {};
       if ((ranges[0]?.low ?? first) < first) archive.trim(id, first);
       if (revision < latest) this.revised.add(id);
       if (expiresAt !== undefined) this.expiry.note(id, expiresAt);
     }
+    void archive.scrub(coverages.keys());
   }
 
   /** Drops all history, because changes to it were missed. Open conversations fetch theirs again. */
@@ -210,27 +257,47 @@ export class History {
   /** The messages without expired content. The others expire in their time. */
   unexpired(id: string, messages: Message[]): Message[] {
     for (const message of messages) this.expiry.note(id, expiryOf(message));
-    return messages.map((message) => expired(message, this.expiry.now()));
+    return messages.map((message) => (expiryOf(message) > this.context.serverNow() ? expired(message, 0) : expired(message, this.expiry.now())));
+  }
+
+  /** Has the conversation drawn again when its last message expires, or its mute ends. */
+  watchTimes({ id, last, mutedUntil }: Conversation): void {
+    if (last !== undefined) this.expiry.note(id, expiryOf(last));
+    if (mutedUntil > this.context.serverNow() && Number.isSafeInteger(mutedUntil)) this.expiry.note(id, mutedUntil);
   }
 
   private async pull(conversation: Conversation): Promise<void> {
     const { id, head } = conversation;
-    if (head === 0) conversation.log ??= new Log();
-    if (conversation.log === undefined || head - conversation.log.high > FAR) this.beginLog(conversation, await this.pullDown(conversation));
+    if (head === 0) conversation.log ??= conversation.newLog();
+
+    const before = conversation.log;
+    if (before === undefined || (!before.isDetached && head - before.high > FAR)) {
+      const page = await this.pullDown(conversation);
+      if (conversation.log?.isJumped !== true || conversation.log === before) this.beginLog(conversation, page);
+    }
 
     const { log } = conversation;
     while (log !== undefined && log === conversation.log && missing(conversation)) {
       const low = log.high + 1;
-      const response = await this.context.request("pull", { conversation: id, from: String(low), limit: PULL_PAGE });
-      const high = response.next === undefined ? long(response.head) : long(response.next) - 1;
-      if (log !== conversation.log) return;
+      const page = await this.pullUp(conversation, low, PULL_PAGE);
+      if (log !== conversation.log || log.isDetached) return;
 
-      log.extend(this.take(conversation, response, low, high).messages, high);
+      log.extend(page.messages, page.high);
       log.shorten(LOG_MAX);
       this.conversations.changed(id);
-      if (response.next === undefined) break;
+      if (page.isLast) break;
     }
     if (log !== undefined && conversation.revision > log.revision) await this.revise(conversation);
+  }
+
+  /** Pulls the page that begins at `low`. */
+  private async pullUp(conversation: Conversation, low: number, limit: number): Promise<Page & { isLast: boolean }> {
+    const { resets } = this;
+    const response = await this.context.request("pull", { conversation: conversation.id, from: String(low), limit });
+    if (resets !== this.resets) return this.pullUp(conversation, low, limit);
+
+    const isLast = response.next === undefined;
+    return { ...this.take(conversation, response, low, isLast ? long(response.head) : long(response.next) - 1), isLast };
   }
 
   /** Pulls the page that ends at `high`, or the newest. */
@@ -258,8 +325,10 @@ export class History {
     return page;
   }
 
-  private beginLog(conversation: Conversation, page: Page): void {
-    const log = new Log(page.high);
+  private beginLog(conversation: Conversation, page: Page, isJumped = false): void {
+    const log = conversation.newLog(page.high);
+    log.isJumped = isJumped;
+    log.isDetached = isJumped && page.high < conversation.head;
     log.revision = page.revision;
     log.prepend(this.unexpired(conversation.id, page.messages), page.low);
     log.trim(conversation.first);
@@ -271,6 +340,7 @@ export class History {
   private expire(id: string, now: number): void {
     const { archive } = this.context;
     archive.expire(id, now);
+    this.erased();
     void archive.coverage(id).then((coverage) => (coverage?.expiresAt ?? 0) > now && this.expiry.note(id, coverage?.expiresAt ?? 0));
 
     const conversation = this.conversations.all.get(id);
@@ -279,9 +349,9 @@ export class History {
     conversation.editCopies((message) => expired(message, now));
 
     const replies = [...(conversation.log?.earlierReplies.values() ?? [])].flatMap(({ messages }) => messages);
-    for (const message of [...(conversation.log?.messages ?? []), ...replies, conversation.last]) {
-      if (message !== undefined) this.expiry.note(id, expiryOf(message));
-    }
+    const roots = [...conversation.threads.values()].flatMap(({ message }) => message ?? []);
+    for (const message of [...(conversation.log?.confirmed ?? []), ...replies, ...roots]) this.expiry.note(id, expiryOf(message));
+    this.watchTimes(conversation);
     this.conversations.changed(id);
   }
 
@@ -301,5 +371,19 @@ export class History {
 }
 
 function missing({ log, head }: Conversation): boolean {
-  return log !== undefined && Math.max(head, log.reached) > log.high;
+  return log !== undefined && !log.isDetached && Math.max(head, log.reached) > log.high;
+}
+
+/** The user's reactions to a pushed message: the old ones, and those on their way whose count has moved. */
+function ownReactionsOf({ waiting }: Conversation, old: Message, pushed: Message): string[] {
+  const own = new Set(old.ownReactions);
+  for (const change of waiting) {
+    if (change.kind !== "react" || change.seq !== old.seq || change.isTried !== true) continue;
+
+    const reaction = spellingOf(change.reaction, change.on ? pushed : old);
+    const rise = (pushed.reactions[reaction] ?? 0) - (old.reactions[reaction] ?? 0);
+    if (change.on && rise > 0) own.add(reaction);
+    if (!change.on && rise < 0) own.delete(reaction);
+  }
+  return [...own].filter((reaction) => reaction in pushed.reactions);
 }

@@ -2,6 +2,7 @@
 
 import { type Content, type LiveBatch, type LiveMessage, long } from "../wire.js";
 import { type Context, ignore } from "./context.js";
+import { LiveGifts } from "./live_gifts.js";
 
 /** As many as the server gives to a client that joins. */
 const MESSAGES_MAX = 200;
@@ -17,8 +18,11 @@ export interface LiveChat {
 /** The live chats that the user has joined. The event `live` names the room that has changed. */
 export class LiveChats {
   readonly rooms = new Map<string, LiveChat & { token: string; epoch: string }>();
+  readonly gifts: LiveGifts;
 
-  constructor(private readonly context: Context) {}
+  constructor(private readonly context: Context) {
+    this.gifts = new LiveGifts(context);
+  }
 
   /** Joins a live chat, and again after each reconnect. That of a call needs the call's `token`. */
   async join(room: string, token = ""): Promise<void> {
@@ -27,6 +31,7 @@ export class LiveChats {
     try {
       const { state } = await this.context.request("liveJoin", { room, token });
       this.saw({ ...state, room });
+      this.gifts.joined(room).catch(ignore);
     } catch (error) {
       this.ended(room);
       throw error;
@@ -47,7 +52,7 @@ export class LiveChats {
     for (const [room, { token }] of this.rooms) this.join(room, token).catch(ignore);
   }
 
-  saw({ room = "", epoch = "", messages = [], likes, audience }: LiveBatch): void {
+  saw({ room = "", epoch = "", messages = [], likes, audience, gifts }: LiveBatch): void {
     const chat = this.rooms.get(room);
     if (chat === undefined) return;
 
@@ -58,10 +63,12 @@ export class LiveChats {
     chat.epoch = String(epoch);
     chat.likes = long(likes);
     chat.audience = long(audience);
+    if (gifts !== undefined) this.gifts.saw(room, gifts);
     this.context.events.emit("live", room);
   }
 
   ended(room: string): void {
+    this.gifts.forget(room);
     if (this.rooms.delete(room)) this.context.events.emit("live", room);
   }
 }

@@ -28,12 +28,14 @@ export interface Message {
   thread: number | undefined;
   /** How many replies the thread has whose root it is. */
   replies: number;
+  /** Present while it shows a change of the user's that the server has not confirmed. */
+  isChanging?: true;
 }
 
 /** Makes plain numbers of the wire's. */
 export function readMessage(wire: WireMessage): Message {
   const { options } = wire;
-  return {
+  const message: Message = {
     seq: long(wire.seq),
     at: long(wire.at),
     sender: wire.sender ?? "",
@@ -50,6 +52,15 @@ export function readMessage(wire: WireMessage): Message {
     thread: threadOf(options),
     replies: wire.thread?.replies ?? 0,
   };
+  // A server of 0.3.0 still sends the options.
+  return message.gone === undefined ? message : emptied(message, message.gone);
+}
+
+/** What the server keeps of a message whose content is gone. Everything else goes, also what is added later. */
+export function emptied({ seq, at, sender, cmid, revision, thread, replies, options }: Message, gone: string): Message {
+  const kept = { ...(options.thread !== undefined && { thread: options.thread }), ...(options.noUnread === true && { noUnread: true }) };
+  const nothing = { content: undefined, replyTo: undefined, edited: false, reactions: {}, ownReactions: [], pinned: false };
+  return { seq, at, sender, cmid, revision, thread, replies, gone, options: kept, ...nothing };
 }
 
 /** The root of the thread into which these options send. */
@@ -64,7 +75,9 @@ export function expiryOf({ at, content, options }: Message): number {
 
 /** The message without its content, if its time is up. */
 export function expired(message: Message, now: number): Message {
-  return expiryOf(message) > now ? message : { ...message, content: undefined, gone: "GONE_HOW_EXPIRED" };
+  // The stores of 0.3.0 have more than that of one that is gone.
+  if (message.gone !== undefined) return emptied(message, message.gone);
+  return expiryOf(message) > now ? message : emptied(message, "GONE_HOW_EXPIRED");
 }
 
 /** What `offer` made of a message. */
@@ -74,20 +87,38 @@ export type Offered = "added" | "ahead" | "known";
  * A window `low..=high` of sequences that are all accounted for; messages hidden from the user are not in `messages`.
  */
 export class Log {
-  /** Ascending. */
-  messages: Message[] = [];
+  /** Ascending, as the server has them. */
+  confirmed: Message[] = [];
   low: number;
   high: number;
   /** The messages have all changes up to this revision. */
   revision = 0;
+  /** Whether it began at a message in the past, and not at the end. */
+  isJumped = false;
+  /** Whether it ends before the newest message, and so does not take new ones. */
+  isDetached = false;
   /** By root, the replies that were fetched from before `low`, and the `seq` from which they are complete. */
   readonly earlierReplies = new Map<number, { low: number; messages: Message[] }>();
   private readonly ahead = new Map<number, Message>();
 
-  /** A window that is empty, in front of what follows `high`. */
-  constructor(high = 0) {
+  /** A window that is empty, in front of what follows `high`. `withChanges` adds the user's waiting changes. */
+  constructor(
+    high = 0,
+    private readonly withChanges = (messages: Message[]): Message[] => messages,
+  ) {
     this.high = high;
     this.low = high + 1;
+  }
+
+  /** Ascending, as they are shown. */
+  get messages(): Message[] {
+    return this.withChanges(this.confirmed);
+  }
+
+  /** A message as the server has it, if it is here. */
+  find(seq: number): Message | undefined {
+    const lists = seq >= this.low ? [{ messages: this.confirmed }] : [...this.earlierReplies.values()];
+    return lists.map(({ messages }) => messages.find((message) => message.seq === seq)).find(Boolean);
   }
 
   /** The largest sequence heard of, here or ahead. */
@@ -97,12 +128,12 @@ export class Log {
 
   /** Takes a message that was pushed. */
   offer(message: Message): Offered {
-    if (message.seq <= this.high) return "known";
+    if (message.seq <= this.high || this.isDetached) return "known";
     if (message.seq > this.high + 1) {
       if (this.ahead.size < AHEAD_MAX) this.ahead.set(message.seq, message);
       return "ahead";
     }
-    this.messages.push(message);
+    this.confirmed.push(message);
     this.high = message.seq;
     this.join();
     return "added";
@@ -111,7 +142,7 @@ export class Log {
   /** Takes a page that was pulled upwards from `high + 1`; it accounts for everything up to `to`. */
   extend(page: Message[], to: number): void {
     const fresh = page.filter((message) => message.seq > this.high).sort((a, b) => a.seq - b.seq);
-    this.messages.push(...fresh);
+    this.confirmed.push(...fresh);
     this.high = Math.max(this.high, to);
     this.join();
   }
@@ -119,7 +150,7 @@ export class Log {
   /** Takes a page that was pulled downwards from `low - 1`; it accounts for everything from `to`. */
   prepend(page: Message[], to: number): void {
     const fresh = page.filter((message) => message.seq < this.low).sort((a, b) => a.seq - b.seq);
-    this.messages.unshift(...fresh);
+    this.confirmed.unshift(...fresh);
     this.low = Math.min(this.low, to);
   }
 
@@ -128,7 +159,7 @@ export class Log {
     const waiting = this.ahead.get(message.seq);
     if (waiting !== undefined && waiting.revision < message.revision) this.ahead.set(message.seq, message);
 
-    const messages = (message.seq < this.low && this.earlierReplies.get(message.thread ?? 0)?.messages) || this.messages;
+    const messages = (message.seq < this.low && this.earlierReplies.get(message.thread ?? 0)?.messages) || this.confirmed;
     const index = messages.findIndex(({ seq }) => seq === message.seq);
     const old = messages[index];
     if (old === undefined || old.revision > message.revision) return false;
@@ -139,7 +170,7 @@ export class Log {
   /** The replies that are here of a thread, ascending. */
   replies(root: number): Message[] {
     const earlier = this.earlierReplies.get(root)?.messages.filter(({ seq }) => seq < this.low) ?? [];
-    return [...earlier, ...this.messages.filter(({ thread }) => thread === root)];
+    return this.withChanges([...earlier, ...this.confirmed.filter(({ thread }) => thread === root)]);
   }
 
   /** Takes the content of messages away whose time is up. */
@@ -160,20 +191,30 @@ export class Log {
 
   /** Keeps only the newest `count`. */
   shorten(count: number): void {
-    if (this.messages.length <= count) return;
-    this.messages = this.messages.slice(-count);
-    this.low = this.messages[0]?.seq ?? this.high + 1;
+    if (this.confirmed.length <= count) return;
+    this.confirmed = this.confirmed.slice(-count);
+    this.low = this.confirmed[0]?.seq ?? this.high + 1;
     this.earlierReplies.clear();
   }
 
+  /** Keeps only the oldest `count`. */
+  cutEnd(count: number): void {
+    const firstCut = this.confirmed[count];
+    if (firstCut === undefined) return;
+    this.confirmed = this.confirmed.slice(0, count);
+    this.high = firstCut.seq - 1;
+    this.isDetached = true;
+    this.ahead.clear();
+  }
+
   private edit(change: (messages: Message[]) => Message[]): void {
-    this.messages = change(this.messages);
+    this.confirmed = change(this.confirmed);
     for (const thread of this.earlierReplies.values()) thread.messages = change(thread.messages);
   }
 
   private join(): void {
     for (let next; (next = this.ahead.get(this.high + 1)) !== undefined; ) {
-      this.messages.push(next);
+      this.confirmed.push(next);
       this.high = next.seq;
     }
     for (const seq of this.ahead.keys()) {

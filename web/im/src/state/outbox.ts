@@ -4,20 +4,24 @@ import { ApiError } from "../account.js";
 import type { Files } from "../files/files.js";
 import { PASSING } from "../files/uploads.js";
 import { addressOf } from "../ids.js";
-import { isEnded, type Link, RequestError } from "../link.js";
+import type { Link } from "../link.js";
+import { LEVEL_KEYS } from "../repetition.js";
+import { ended, isEnded, RequestError, tooMuch } from "../request_error.js";
+import { keyOf, OutboxRows } from "../store/outbox_rows.js";
 import type { Transaction } from "../store/storage.js";
-import type { Responses } from "../wire.js";
+import { long, type Responses } from "../wire.js";
 import { type Context, ignore } from "./context.js";
 import type { Conversation, Outgoing } from "./conversation.js";
 import type { ConversationList } from "./conversation_list.js";
-import { type Message, readMessage } from "./log.js";
+import { adoptFields, historyReset, PENDING_MAX_MS, setFailure, tooOld } from "./failure.js";
+import { type Message, readMessage, threadOf } from "./log.js";
 
 const MESSAGES = "outbox/messages/";
 const FILES = "outbox/files/";
 /** Unsent messages of one conversation. */
 const OUTGOING_MAX = 1_000;
-/** The server remembers a `cmid` for a week. A later attempt might store the message twice, so the user must ask. */
-const PENDING_MAX_MS = 6 * 86_400_000;
+/** Other tabs learn this often how far an upload has come, and so that its tab is awake. */
+const PROGRESS_EVERY_MS = 2_000;
 
 /** The stored form of an unsent message. */
 interface OutboxRow {
@@ -34,13 +38,19 @@ interface Entry extends OutboxRow {
   waiters: (() => void)[];
 }
 
+/** The attempt to send a message, and what ends it. */
+interface Flight {
+  cmid: string;
+  stop: AbortController;
+  /** Whether it is this tab's turn. */
+  isWorking: boolean;
+}
+
 export class Outbox {
   private readonly entries = new Map<string, Entry>();
-  /** The message in flight of each conversation, and what stops its upload. */
-  private readonly inFlight = new Map<string, { cmid: string; stop: AbortController }>();
-  /** Messages that have left, and whose removal from the store is not committed yet. */
-  private readonly removing = new Set<string>();
-  private lastOrder = 0;
+  /** By conversation. */
+  private readonly inFlight = new Map<string, Flight>();
+  private readonly rows: OutboxRows<OutboxRow>;
   /** A server that was restored from a backup gives known `seq`s to other messages, so replies wait for its word. */
   private holdsReplies = true;
 
@@ -51,37 +61,53 @@ export class Outbox {
     private readonly link: Link,
     private readonly files: Files,
     private readonly sent: (id: string, message: Message, isDuplicate: boolean) => void,
-  ) {}
-
-  /** Takes up the stored messages that this client does not have: those of an earlier run, or of another tab. */
-  async restore(transaction: Transaction): Promise<void> {
-    const rows = [...(await transaction.list<OutboxRow>(MESSAGES)).values()].sort((a, b) => a.order - b.order);
-
-    for (const row of rows) {
-      if (this.entries.has(row.outgoing.cmid) || this.removing.has(row.outgoing.cmid)) continue;
-      this.lastOrder = Math.max(this.lastOrder, row.order);
-      const entry = { ...row, waiters: [] };
-      this.entries.set(row.outgoing.cmid, entry);
-      this.show(entry);
-    }
+  ) {
+    this.rows = new OutboxRows(context.host, context.storage, MESSAGES, ({ outgoing }) => outgoing.cmid);
   }
 
-  /** Takes up what another tab has left in the outbox. */
-  adopt(): void {
-    if (this.context.storage.isShared) void this.context.storage.run((transaction) => this.restore(transaction));
+  /** Takes up what an earlier run or another tab has stored, and drops what another tab has sent or discarded. */
+  async restore(transaction: Transaction): Promise<void> {
+    const { rows, gone } = await this.rows.read(transaction);
+
+    for (const entry of gone.flatMap((cmid) => this.entries.get(cmid) ?? [])) {
+      this.remove(entry);
+      this.conversations.changed(entry.conversation);
+    }
+    for (const row of rows) {
+      const { cmid, seen, upload } = row.outgoing;
+      // 0.3.0 stored neither what was seen nor its attempts.
+      if (seen === undefined && upload === undefined) row.outgoing.isTried ??= true;
+
+      const known = this.entries.get(cmid);
+      const flight = this.inFlight.get(row.conversation);
+      if (known !== undefined && ((flight?.cmid === cmid && flight.isWorking) || !adoptFields(known.outgoing, row.outgoing))) continue;
+
+      const entry = known ?? { ...row, waiters: [] };
+      entry.order = row.order;
+      this.entries.set(cmid, entry);
+      if (entry.outgoing.failure !== undefined) wake(entry);
+      this.show(entry);
+    }
   }
 
   /** Stores a message, and then shows and sends it. One with the same `cmid` is replaced. */
   async add(id: string, outgoing: Outgoing, blob?: Blob): Promise<void> {
     const { storage } = this.context;
-    const entry: Entry = { conversation: id, order: this.nextOrder(), outgoing, blob, waiters: this.entries.get(outgoing.cmid)?.waiters ?? [] };
-    if (this.conversations.get(id).outgoing.length >= OUTGOING_MAX) setFailure(outgoing, new RequestError(0, "TooMuch", "Too much waits to be sent."));
+    const conversation = this.conversations.get(id);
+    const replaced = this.entries.get(outgoing.cmid);
+    const entry: Entry = { conversation: id, order: this.rows.nextOrder(), outgoing, blob, waiters: replaced?.waiters ?? [] };
+
+    this.noteSeen(entry);
+    // One that goes at once is stored as tried, which spares a commit.
+    const goesAtOnce = conversation.outgoing.length === 0 && blob === undefined && !this.mustWait(entry);
+    if (goesAtOnce || replaced?.outgoing.isTried === true) outgoing.isTried = true;
+    if (conversation.outgoing.length >= OUTGOING_MAX) setFailure(outgoing, tooMuch());
     if (storage.hasStore && !storage.isUsable) setFailure(outgoing, new RequestError(0, "Ended", "The client is closed."));
     this.entries.set(outgoing.cmid, entry);
 
     if (storage.isUsable) {
       // What another tab has queued before goes first.
-      this.adopt();
+      if (storage.isShared) void storage.run((transaction) => this.restore(transaction));
       if (blob !== undefined) void storage.run((transaction) => transaction.set(FILES + keyOf(outgoing.cmid), blob));
       await this.save(entry);
     }
@@ -102,87 +128,77 @@ export class Outbox {
     if (entry?.outgoing.failure === undefined) return;
 
     setFailure(entry.outgoing, undefined);
-    entry.order = this.nextOrder();
+    entry.order = this.rows.nextOrder();
+    this.noteSeen(entry);
     void this.save(entry);
     this.show(entry);
   }
 
-  /** Gives up a message that was refused, or whose file is not uploaded yet. */
-  discard(cmid: string): void {
+  /** Gives a message up. False if the server may have it already. */
+  discard(cmid: string): boolean {
     const entry = this.entries.get(cmid);
-    if (entry === undefined) return;
-    const { failure, upload } = entry.outgoing;
-    if (failure === undefined && upload === undefined) return;
+    if (entry === undefined) return false;
 
-    const flight = this.inFlight.get(entry.conversation);
-    if (flight?.cmid === cmid) flight.stop.abort();
+    const { upload, isTried } = entry.outgoing;
+    this.remove(entry);
     // If this fails, the upload expires.
     if (upload?.id !== undefined) this.files.cancel(upload.id).catch(ignore);
-    this.remove(entry);
     this.conversations.changed(entry.conversation);
+    return isTried !== true;
   }
 
   /** A message came from the server. True if it was waiting here. */
-  settle({ sender, cmid, seq, at }: Message): boolean {
+  settle({ sender, cmid }: Message): boolean {
     const entry = sender === this.context.user ? this.entries.get(cmid) : undefined;
-    if (entry === undefined) return false;
-
-    this.remove(entry);
-    // The response to its send may never come.
-    this.link.settleSend(cmid, { seq, at });
-    return true;
+    if (entry !== undefined) this.remove(entry);
+    return entry !== undefined;
   }
 
-  /** Follows the connection's state. Uploads run only while it is online. */
+  /** Follows the connection's state. No attempt outlasts its socket, since the next one may reach another history. */
   follow(): void {
     const { kind } = this.link.state;
-    if (kind === "ended" || kind === "suspended") {
+    if (kind !== "online") {
+      this.holdsReplies = true;
       for (const { stop } of this.inFlight.values()) stop.abort();
     }
-    if (kind !== "online") this.holdReplies();
 
     for (const entry of this.entries.values()) {
-      // The link would repeat a send however long it has been away.
-      if (kind === "online" && this.isTooOld(entry)) this.link.settleSend(entry.outgoing.cmid, tooOld());
-
       if (kind === "ended" && this.context.storage.hasStore) wake(entry);
       else this.sendNext(this.conversations.get(entry.conversation));
     }
   }
 
-  /** The `seq`s that waiting replies name are known to be the server's. */
-  releaseReplies(): void {
+  /** The server has said whether it still has the history whose `seq`s the waiting replies name. */
+  release(isReset: boolean): void {
+    for (const entry of isReset ? this.entries.values() : []) {
+      const { outgoing } = entry;
+      const isGuarded = this.link.level >= LEVEL_KEYS && outgoing.asOf !== undefined;
+      if (isGuarded || !isReply(outgoing) || outgoing.failure !== undefined) continue;
+
+      this.interrupt(entry);
+      this.fail(entry, historyReset());
+      this.conversations.changed(entry.conversation);
+    }
+
     if (!this.holdsReplies || this.link.state.kind !== "online") return;
     this.holdsReplies = false;
     for (const { conversation } of this.entries.values()) this.sendNext(this.conversations.get(conversation));
   }
 
-  /** The `seq`s that waiting replies name may be those of other messages now, so the user decides. */
-  failReplies(): void {
-    const error = new RequestError(0, "HistoryReset", "The history was fetched anew, so this may now reply to another message.");
+  /** Notes which messages the user has before them now. */
+  private noteSeen({ conversation: id, outgoing }: Entry): void {
+    const conversation = this.conversations.get(id);
+    const { thread, replyTo } = outgoing.options;
+    outgoing.seen = conversation.seen(threadOf(outgoing.options));
 
-    for (const entry of this.entries.values()) {
-      if (!isReply(entry.outgoing) || entry.outgoing.failure !== undefined) continue;
-      this.interrupt(entry);
-      this.fail(entry, error);
-      this.conversations.changed(entry.conversation);
-    }
+    const newest = Math.max(outgoing.seen, long(thread), long(replyTo));
+    outgoing.asOf = newest === 0 ? undefined : conversation.timeOf(newest);
   }
 
-  /** Takes replies back from the link, which would repeat them on its next socket. */
-  private holdReplies(): void {
-    this.holdsReplies = true;
-    for (const entry of this.entries.values()) {
-      if (isReply(entry.outgoing) && entry.outgoing.upload === undefined) this.interrupt(entry);
-    }
-  }
-
-  /** Ends the attempt to send a message, which stays in the outbox. */
+  /** Ends the attempt to send a message. */
   private interrupt({ conversation, outgoing: { cmid } }: Entry): void {
     const flight = this.inFlight.get(conversation);
-    if (flight?.cmid !== cmid) return;
-    flight.stop.abort();
-    this.link.settleSend(cmid, new Error("It was interrupted."));
+    if (flight?.cmid === cmid) flight.stop.abort();
   }
 
   private fail(entry: Entry, error: unknown): void {
@@ -191,13 +207,8 @@ export class Outbox {
     wake(entry);
   }
 
-  private isTooOld({ order }: Entry): boolean {
-    return this.context.host.now() - order > PENDING_MAX_MS;
-  }
-
-  private nextOrder(): number {
-    this.lastOrder = Math.max(this.lastOrder + 1, this.context.host.now());
-    return this.lastOrder;
+  private mustWait({ outgoing }: Entry): boolean {
+    return this.link.state.kind !== "online" || (this.holdsReplies && outgoing.upload === undefined && isReply(outgoing));
   }
 
   private show({ conversation: id, outgoing }: Entry): void {
@@ -209,20 +220,30 @@ export class Outbox {
     this.sendNext(conversation);
   }
 
+  private next({ outgoing }: Conversation): Entry | undefined {
+    return this.entries.get(outgoing.find(({ failure }) => failure === undefined)?.cmid ?? "");
+  }
+
   private sendNext(conversation: Conversation): void {
-    const entry = this.entries.get(conversation.outgoing.find(({ failure }) => failure === undefined)?.cmid ?? "");
+    const entry = this.next(conversation);
     if (entry === undefined || this.inFlight.has(conversation.id)) return;
-
-    const { kind } = this.link.state;
-    const mustWait = entry.outgoing.upload === undefined ? this.holdsReplies && isReply(entry.outgoing) : kind !== "online";
     // Without a store, a message fails with the connection, because no later run would send it.
-    if (kind === "ended" ? this.context.storage.hasStore : mustWait) return;
+    if (this.link.state.kind === "ended" ? this.context.storage.hasStore : this.mustWait(entry)) return;
 
-    const flight = { cmid: entry.outgoing.cmid, stop: new AbortController() };
+    const flight = { cmid: entry.outgoing.cmid, stop: new AbortController(), isWorking: false };
+    const { signal } = flight.stop;
     this.inFlight.set(conversation.id, flight);
-    void this.attempt(entry, flight.stop.signal).then(() => {
+
+    const work = async (): Promise<void> => {
+      // Another tab may have got further meanwhile.
+      flight.isWorking = entry === this.next(conversation) && (this.link.state.kind === "ended" || !this.mustWait(entry));
+      if (flight.isWorking) await this.attempt(entry, signal);
+    };
+    const turn = this.rows.inTurn(conversation.id, signal, { reread: (transaction) => this.restore(transaction), progress: () => entry.outgoing.upload?.sentBytes, work });
+    // It rejects only if it is interrupted.
+    void turn.catch(ignore).then(() => {
       this.inFlight.delete(conversation.id);
-      this.sendNext(conversation);
+      this.sendNext(this.conversations.peek(conversation.id));
     });
   }
 
@@ -230,9 +251,9 @@ export class Outbox {
   private async attempt(entry: Entry, signal: AbortSignal): Promise<void> {
     const { conversation: id, outgoing } = entry;
     try {
-      if (this.link.state.kind === "ended") throw new RequestError(0, "Ended", "The connection ended.");
-      if (this.isTooOld(entry)) throw tooOld();
-      await (outgoing.upload === undefined ? this.send(entry) : this.upload(entry, outgoing.upload, signal));
+      if (this.link.state.kind === "ended") throw ended();
+      if (this.context.host.now() - entry.order > PENDING_MAX_MS) throw tooOld();
+      await (outgoing.upload === undefined ? this.send(entry, signal) : this.upload(entry, outgoing.upload, signal));
     } catch (error) {
       const isPassing = error instanceof ApiError && PASSING.includes(error.status);
       const isInterrupted = isEnded(error) ? this.context.storage.hasStore : signal.aborted || isPassing;
@@ -243,10 +264,14 @@ export class Outbox {
     this.conversations.changed(id);
   }
 
-  private async send(entry: Entry): Promise<void> {
+  private async send(entry: Entry, signal: AbortSignal): Promise<void> {
     const { user } = this.context;
-    const { cmid, content, options } = entry.outgoing;
-    const sent = await this.link.ask<Responses["send"]>({ send: { ...addressOf(entry.conversation, user), cmid, content, options } }, true);
+    const { cmid, content, options, seen = 0, asOf, isTried } = entry.outgoing;
+    entry.outgoing.isTried = true;
+    if (isTried !== true) void this.save(entry);
+
+    const send = { ...addressOf(entry.conversation, user), cmid, content, options, seen: String(seen) };
+    const sent = await this.link.ask<Responses["send"]>({ send, asOf: asOf?.toString() }, true, signal);
 
     // Its push may have come first.
     const waiting = this.entries.get(cmid);
@@ -256,7 +281,7 @@ export class Outbox {
   }
 
   private async upload(entry: Entry, upload: NonNullable<Outgoing["upload"]>, signal: AbortSignal): Promise<void> {
-    const { events, storage } = this.context;
+    const { events, host, storage } = this.context;
     const blob = entry.blob ?? (await storage.run((transaction) => transaction.value(FILES + keyOf(entry.outgoing.cmid))));
     signal.throwIfAborted();
     if (!(blob instanceof Blob)) throw new Error("The file is no longer in the store.");
@@ -267,9 +292,14 @@ export class Outbox {
       upload.id = id;
       void this.save(entry);
     };
+    let savedAt = host.now();
     const progress = (bytes: number): void => {
       upload.sentBytes = bytes;
       events.emit("messages", entry.conversation);
+
+      if (!storage.isShared || Math.abs(host.now() - savedAt) < PROGRESS_EVERY_MS) return;
+      savedAt = host.now();
+      void this.save(entry);
     };
     const { content = {} } = await this.files.upload(blob, { name: upload.name, resume: upload.id, signal, created, progress });
 
@@ -282,7 +312,7 @@ export class Outbox {
   private async save(entry: Entry): Promise<void> {
     const { conversation, order, outgoing } = entry;
     if (this.entries.get(outgoing.cmid) !== entry) return;
-    await this.context.storage.run((transaction) => transaction.set(MESSAGES + keyOf(outgoing.cmid), { conversation, order, outgoing }));
+    await this.rows.save({ conversation, order, outgoing });
   }
 
   private remove(entry: Entry): void {
@@ -290,20 +320,13 @@ export class Outbox {
     const conversation = this.conversations.get(entry.conversation);
     conversation.outgoing = conversation.outgoing.filter((other) => other.cmid !== cmid);
     this.entries.delete(cmid);
+    // The response to its send may never come.
+    this.interrupt(entry);
     wake(entry);
 
-    this.removing.add(cmid);
-    const removal = this.context.storage.run((transaction) => {
-      transaction.set(MESSAGES + keyOf(cmid), undefined);
-      if (entry.outgoing.content.text === undefined) transaction.set(FILES + keyOf(cmid), undefined);
-    });
-    void removal.then(() => this.removing.delete(cmid));
+    this.rows.remove(cmid);
+    if (entry.outgoing.content.text === undefined) void this.context.storage.run((transaction) => transaction.set(FILES + keyOf(cmid), undefined));
   }
-}
-
-/** A `cmid` is base64, whose slash would begin another level of keys. */
-function keyOf(cmid: string): string {
-  return cmid.replaceAll("/", "_");
 }
 
 /** Whether a message names another one by its `seq`. */
@@ -311,17 +334,6 @@ function isReply({ options }: Outgoing): boolean {
   return options.thread !== undefined || options.replyTo !== undefined;
 }
 
-function tooOld(): RequestError {
-  return new RequestError(0, "TooOld", "It has waited for too long.");
-}
-
 function wake(entry: Entry): void {
   for (const done of entry.waiters.splice(0)) done();
-}
-
-/** `undefined` makes the message pending again. */
-function setFailure(outgoing: Outgoing, error: unknown): void {
-  outgoing.failure = error === undefined ? undefined : error instanceof Error ? error.message : "It was not sent.";
-  outgoing.failureCode = error instanceof RequestError || error instanceof ApiError ? error.code : undefined;
-  outgoing.failureName = error instanceof RequestError ? error.errorName : undefined;
 }

@@ -40,7 +40,7 @@ export class Profiles {
   of(user: string): Profile | undefined {
     if (user === "") return undefined;
     const known = this.known.get(user);
-    const isStale = known === undefined || this.host.now() - known.at > KEPT_MS;
+    const isStale = known === undefined || Math.abs(this.host.now() - known.at) > KEPT_MS;
     if (isStale && !this.inFlight.has(user)) this.want(user);
     return known?.profile;
   }

@@ -1,38 +1,78 @@
-// The user's read and delivery receipts.
+// The user's read and delivery receipts, and those of the other members.
 
 import { Backlog } from "../backlog.js";
-import { isEnded } from "../link.js";
 import type { Pacer } from "../pacer.js";
+import { long } from "../wire.js";
+import type { Changes } from "./changes.js";
 import type { Context } from "./context.js";
+import { type Conversation, CURSORS_MAX } from "./conversation.js";
 import type { ConversationList } from "./conversation_list.js";
 
-/** Receipts of one conversation go out at most this often. */
+/** Delivery receipts go out at most this often. */
 const RECEIPT_EVERY_MS = 1_000;
-/** The conversations of one `deliveredMany`. */
+/** The conversations of one `deliveredMany`, and the cursors of one page. */
 const BATCH_MAX = 100;
 
+/** Who has come how far with a message. Its sender and those who cannot see it are in no list. */
+export interface MessageReceipts {
+  read: string[];
+  /** Received, but not read. */
+  delivered: string[];
+  /** Neither. */
+  unread: string[];
+}
+
 export class Receipts {
-  /** Conversations whose read cursor the server lacks. */
-  readonly unsentReads = new Backlog((id) => this.sendRead(id));
+  /** Conversations whose members' cursors may have moved unheard. */
+  readonly stale = new Backlog((id) => this.fetchCursors(this.conversations.peek(id)));
   private readonly undelivered = new Set<string>();
   private isDelivering = false;
 
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
+    private readonly changes: Changes,
     private readonly pacer: Pacer,
   ) {}
 
   /** The user has read all of a conversation. */
   read(id: string): void {
-    const conversation = this.conversations.get(id);
-    if (conversation.head <= conversation.read) return;
+    const { head, read, confirmed } = this.conversations.peek(id);
+    if (head > read) this.changes.note(id, { kind: "read", seq: head, from: confirmed.read, count: confirmed.unread });
+  }
 
-    conversation.readTo(conversation.head);
-    conversation.hasUnsentRead = true;
-    this.conversations.table.touch(id);
-    this.context.events.emit("conversations");
-    this.pacer.run(`read ${id}`, RECEIPT_EVERY_MS, () => this.unsentReads.add(id));
+  /** Fetches how far the others have come. */
+  async fetchCursors(conversation: Conversation): Promise<void> {
+    const { id, cursors, head } = conversation;
+    if (head === 0) return;
+    const left = new Set(cursors.keys());
+
+    let after = "";
+    for (let count = 0; count < CURSORS_MAX && (count === 0 || after !== ""); count += BATCH_MAX) {
+      const page = await this.context.request("cursorsGet", { conversation: id, after, limit: BATCH_MAX });
+      for (const { user, read, delivered } of page.cursors ?? []) {
+        left.delete(user);
+        if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered) });
+      }
+      // In a group that is too large for receipts, the first page will do.
+      after = page.next ?? "";
+      if (conversation.members > CURSORS_MAX) break;
+    }
+    for (const user of after === "" ? left : []) conversation.forgetMember(user);
+    this.conversations.changed(id);
+  }
+
+  /** Asks who has read a message. For a reply, that is the only way to learn of a group's cursors in its thread. */
+  async of(id: string, seq: number): Promise<MessageReceipts> {
+    const { read = [], delivered = [], unread = [] } = await this.context.request("receiptsGet", { conversation: id, seq: String(seq) });
+    const conversation = this.conversations.peek(id);
+    const root = conversation.find(seq)?.thread;
+
+    if (root !== undefined) {
+      for (const user of read) conversation.threadCursor(root, user, seq);
+      this.context.events.emit("messages", id);
+    }
+    return { read, delivered, unread };
   }
 
   /** The messages of these conversations have reached the device. */
@@ -42,19 +82,6 @@ export class Receipts {
       if (conversation !== undefined && conversation.delivered < conversation.head) this.undelivered.add(id);
     }
     if (this.undelivered.size > 0) this.pacer.run("delivered", RECEIPT_EVERY_MS, () => void this.sendDelivered());
-  }
-
-  private async sendRead(id: string): Promise<void> {
-    const conversation = this.conversations.get(id);
-    const { read } = conversation;
-    try {
-      await this.context.request("read", { conversation: id, seq: String(read) });
-    } catch (error) {
-      // The next run sends it.
-      if (isEnded(error)) return;
-    }
-    conversation.hasUnsentRead = conversation.read > read;
-    this.conversations.table.touch(id);
   }
 
   private async sendDelivered(): Promise<void> {

@@ -21,7 +21,7 @@ export class Typing {
   typing(id: string, on: boolean): void {
     const now = this.host.now();
     const told = this.typed.get(id);
-    if (on ? told !== undefined && now - told < REPEAT_MS : told === undefined) return;
+    if (on ? told !== undefined && Math.abs(now - told) < REPEAT_MS : told === undefined) return;
     if (on) this.typed.set(id, now);
     else this.typed.delete(id);
     this.tell(id, on);

@@ -6,6 +6,8 @@ import { CACHE, type Storage, type Transaction } from "./storage.js";
 export const HISTORY = `${CACHE}history/`;
 const COVERAGE = `${HISTORY}coverage/`;
 const MESSAGES = `${HISTORY}messages/`;
+/** Present once the stored messages are known to have lost their options with their content. */
+const SCRUBBED = `${CACHE}scrubbed`;
 /** A block holds the messages of this many sequence numbers. */
 const BLOCK_SEQS = 64;
 
@@ -47,15 +49,20 @@ export class Archive {
 
   /** Up to `count` sequence numbers that end at `high`, if that is covered. Without `high`, the newest. */
   page(id: string, count: number, high?: number): Promise<Page | undefined> {
+    return this.around(id, high, count - 1, 0);
+  }
+
+  /** A `seq` that is covered, or else the newest, with up to so many sequence numbers before and after it. */
+  around(id: string, middle: number | undefined, before: number, after: number): Promise<Page | undefined> {
     if (this.isStale) return Promise.resolve(undefined);
 
     return this.storage.run(async (transaction) => {
       const coverage = await transaction.get<Coverage>(COVERAGE + id);
-      const covering = high === undefined ? coverage?.ranges.at(-1) : coverage?.ranges.find((range) => contains(range, high));
+      const covering = middle === undefined ? coverage?.ranges.at(-1) : coverage?.ranges.find((range) => contains(range, middle));
       if (coverage === undefined || covering === undefined) return undefined;
 
-      const end = high ?? covering.high;
-      const range = { low: Math.max(covering.low, end - count + 1), high: end };
+      const from = middle ?? covering.high;
+      const range = { low: Math.max(covering.low, from - before), high: Math.min(covering.high, from + after) };
       const messages: Message[] = [];
       for (const block of blocksOf(range)) messages.push(...((await transaction.get<Message[]>(blockKey(id, block))) ?? []));
       return { ...range, messages: messages.filter(({ seq }) => contains(range, seq)), revision: coverage.revision };
@@ -134,6 +141,18 @@ export class Archive {
         });
       }
     });
+  }
+
+  /** Erases what earlier versions kept of messages whose content is gone. It reads all history, but only once. */
+  async scrub(ids: Iterable<string>): Promise<void> {
+    if (await this.storage.run((transaction) => transaction.get(SCRUBBED))) return;
+
+    // One conversation at a time, so that a send need not wait for all.
+    for (const id of ids) {
+      this.expire(id, 0);
+      await this.storage.run(() => {});
+    }
+    this.storage.editCache((transaction) => transaction.set(SCRUBBED, true));
   }
 
   remove(id: string): void {

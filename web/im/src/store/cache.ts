@@ -1,5 +1,6 @@
 // Restores the model from the store, and begins to store it.
 
+import type { Link } from "../link.js";
 import type { ConversationList } from "../state/conversation_list.js";
 import type { History } from "../state/history.js";
 import type { Profiles } from "../state/profiles.js";
@@ -16,12 +17,15 @@ interface AccountRow {
   position: SyncPosition | undefined;
   roster: RosterRow;
   scheduled: ScheduledMessage[];
+  /** Absent in the stores of 0.3.0. */
+  clock?: { offsetMs: number; expiredUntil: number };
 }
 
 /** The parts of the model that are stored. */
 interface Model {
   conversations: ConversationList;
   history: History;
+  link: Link;
   profiles: Profiles;
   roster: Roster;
   scheduled: Scheduled;
@@ -39,7 +43,7 @@ export class Cache {
 
   /** Fills the model, which must be empty. */
   async restore(transaction: Transaction): Promise<void> {
-    const { conversations, profiles, roster, scheduled, sync } = this.model;
+    const { conversations, history, link, profiles, roster, scheduled, sync } = this.model;
     await conversations.restoreFirstScreen(transaction);
     const stored = await this.load(transaction);
     if (stored === undefined) return;
@@ -47,7 +51,9 @@ export class Cache {
     for (const [id, row] of stored.conversations) conversations.restore(id, row);
     for (const [, profile] of stored.profiles) profiles.restore(profile);
     roster.restore(stored.account.roster);
-    scheduled.messages = stored.account.scheduled;
+    scheduled.confirmed = stored.account.scheduled;
+    link.clockOffsetMs = stored.account.clock?.offsetMs ?? 0;
+    history.expiry.expiredUntil = stored.account.clock?.expiredUntil ?? 0;
     sync.position = stored.account.position;
     this.restoredFrom = JSON.stringify(stored.account);
   }
@@ -65,6 +71,8 @@ export class Cache {
       if (!isAsRestored && stored === undefined) await transaction.removeAll(CACHE);
 
       this.storage.writesCache = hasClaim();
+      // The rows of 0.3.0 have the options of removed messages, and what now waits in the outbox.
+      if (account?.clock === undefined) conversations.table.rewrite(conversations.all.keys());
       if (isAsRestored) return;
 
       // The model replaces the stored rows, so the sync goes on from the model's position. But the history stays, and
@@ -79,10 +87,17 @@ export class Cache {
     if (hasClaim()) await history.checkArchive();
   }
 
-  /** The sync position, the contacts or the scheduled messages have changed. */
+  /** The sync position, the contacts, the scheduled messages or the clock have changed. */
   touch(): void {
-    const { roster, scheduled, sync } = this.model;
-    this.storage.touch(ACCOUNT, (): AccountRow => ({ format: CACHE_FORMAT, position: sync.position, roster: roster.row(), scheduled: scheduled.messages }));
+    const { history, link, roster, scheduled, sync } = this.model;
+    const row = (): AccountRow => ({
+      format: CACHE_FORMAT,
+      position: sync.position,
+      roster: roster.row(),
+      scheduled: scheduled.confirmed,
+      clock: { offsetMs: link.clockOffsetMs, expiredUntil: history.expiry.expiredUntil },
+    });
+    this.storage.touch(ACCOUNT, row);
   }
 
   private async load(transaction: Transaction) {

@@ -1,6 +1,6 @@
 // The store of browsers.
 
-import type { Store, StoredValue } from "./store.js";
+import { OUTBOX, type Store, type StoredValue, type StoreNews } from "./store.js";
 
 const VALUES = "values";
 /** Opening waits for as long as a frozen tab holds an erasure up. After this, the client goes on without a store. */
@@ -11,6 +11,8 @@ export class IndexedDbStore implements Store {
   private readonly name: string;
   private database: Promise<IDBDatabase> | undefined;
   private releaseClaim: (() => void) | undefined;
+  /** Open while the store is watched. */
+  private channel: BroadcastChannel | undefined;
 
   /** `server` is any text that tells servers apart, such as the address. */
   constructor(server: string, user: string) {
@@ -37,6 +39,27 @@ export class IndexedDbStore implements Store {
         else values.put(value, key);
       }
     });
+    if ([...changes.keys()].some((key) => key.startsWith(OUTBOX))) this.tell("outboxChanged");
+  }
+
+  watchOthers(listener: (news: StoreNews) => void): () => void {
+    const channel = new BroadcastChannel(this.name);
+    channel.onmessage = ({ data }: MessageEvent<StoreNews>) => listener(data);
+    this.channel = channel;
+
+    return () => {
+      channel.close();
+      if (this.channel === channel) this.channel = undefined;
+    };
+  }
+
+  takeTurn(name: string, signal?: AbortSignal): Promise<() => void> {
+    if (!("locks" in navigator)) return Promise.resolve(() => {});
+
+    return new Promise((granted, fail) => {
+      const hold = (): Promise<void> => new Promise((release) => granted(release));
+      navigator.locks.request(`${this.name} ${name}`, signal === undefined ? { steal: true } : { signal }, hold).catch(fail);
+    });
   }
 
   claim(granted: () => void): void {
@@ -59,6 +82,7 @@ export class IndexedDbStore implements Store {
   }
 
   async erase(): Promise<void> {
+    this.tell("erased");
     await this.close();
 
     const request = indexedDB.deleteDatabase(this.name);
@@ -73,6 +97,13 @@ export class IndexedDbStore implements Store {
     this.releaseClaim?.();
     this.releaseClaim = undefined;
     (await database?.catch(() => undefined))?.close();
+  }
+
+  private tell(news: StoreNews): void {
+    // A channel does not hear what it posts itself.
+    const channel = this.channel ?? new BroadcastChannel(this.name);
+    channel.postMessage(news);
+    if (channel !== this.channel) channel.close();
   }
 
   private open(): Promise<IDBDatabase> {

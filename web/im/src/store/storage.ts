@@ -78,6 +78,11 @@ export class Storage {
     return this.store?.claim !== undefined;
   }
 
+  /** The store's locks, if its clients must take turns. */
+  get lock(): Store["takeTurn"] {
+    return this.isUsable ? this.store?.takeTurn?.bind(this.store) : undefined;
+  }
+
   get isUsable(): boolean {
     return this.hasStore && !this.isClosed;
   }

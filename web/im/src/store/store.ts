@@ -3,6 +3,12 @@
 /** Text, or the bytes of a file that waits to be uploaded. */
 export type StoredValue = string | Blob;
 
+/** Unsent messages and changes lie below this. */
+export const OUTBOX = "outbox/";
+
+/** What another client has done to a shared store. */
+export type StoreNews = "outboxChanged" | "erased";
+
 /** The keys and values of one account. The client runs one operation at a time. */
 export interface Store {
   get(key: string): Promise<StoredValue | undefined>;
@@ -15,6 +21,13 @@ export interface Store {
    * it stays until `close`.
    */
   claim?(granted: () => void): void;
+  /** For such a store: reports other clients' commits below `outbox/`, and their erasure. What is returned ends it. */
+  watchOthers?(listener: (news: StoreNews) => void): () => void;
+  /**
+   * For such a store: waits until no other client has the lock of this name, and resolves with what releases it. It
+   * rejects if `signal` aborts the wait. Without a `signal`, it takes the lock away from its holder.
+   */
+  takeTurn?(name: string, signal?: AbortSignal): Promise<() => void>;
   /** Removes everything. */
   erase(): Promise<void>;
   /** Releases locks and handles. A later operation takes them again. */

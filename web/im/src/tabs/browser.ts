@@ -1,6 +1,6 @@
 // Cross-tab coordination by Web Locks and BroadcastChannel.
 
-import type { Host } from "../host.js";
+import { type Host, withSockets } from "../host.js";
 import { type Neighbours, Tabs, type Word } from "./tabs.js";
 
 /** The tabs in which `user` reads messages; undefined where the browser has no locks, as on pages without TLS. */
@@ -25,18 +25,25 @@ export class SharedSocket {
   /** Undefined where tabs cannot share. */
   tabs: Tabs | undefined;
 
-  constructor(host: Host, user: string, hurried: () => void) {
-    this.host = {
-      fetch: (url, init) => host.fetch(url, init),
-      now: () => host.now(),
-      random: () => host.random(),
-      after: (ms, work) => host.after(ms, work),
-      socket: (url, protocol) => {
-        const neighbours = this.tabs === undefined ? neighboursOf(user) : undefined;
-        if (neighbours !== undefined) this.tabs = new Tabs(host, neighbours, hurried);
-        return (this.tabs?.shared() ?? host).socket(url, protocol);
-      },
-    };
+  constructor(
+    host: Host,
+    private readonly user: string,
+    hurried: () => void,
+    loggedOut: () => void,
+  ) {
+    this.host = withSockets(host, (url, protocol) => {
+      const neighbours = this.tabs === undefined ? neighboursOf(user) : undefined;
+      if (neighbours !== undefined) this.tabs = new Tabs(host, neighbours, hurried, loggedOut);
+      return (this.tabs?.shared() ?? host).socket(url, protocol);
+    });
+  }
+
+  /** Ends the clients of the other tabs. Call it after `leave`. */
+  logOut(): void {
+    const neighbours = neighboursOf(this.user);
+    const close = neighbours?.listen(() => {});
+    neighbours?.post({ kind: "loggedOut" });
+    close?.();
   }
 
   /** Lets another tab hold the socket. */

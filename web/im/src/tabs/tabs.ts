@@ -1,7 +1,8 @@
 // Socket sharing between tabs. The server allows one socket per device, and a browser is one device: the leader tab
 // holds the socket and relays for the others. When it closes, the next one leads. Pure.
 
-import type { Host, SocketLike } from "../host.js";
+import { type Host, type SocketLike, withSockets } from "../host.js";
+import { long, type Long } from "../wire.js";
 
 /** Messages between tabs. `from` and `to` are sockets of follower tabs. */
 export type Word =
@@ -18,7 +19,8 @@ export type Word =
   | { kind: "hear"; to?: string; data: string }
   | { kind: "closed"; code: number }
   /** The user wants the connection now instead of after a pause. */
-  | { kind: "hurry" };
+  | { kind: "hurry" }
+  | { kind: "loggedOut" };
 
 /** How tabs reach each other. */
 export interface Neighbours {
@@ -48,7 +50,7 @@ const AGAIN = 4503;
 /** After being replaced, a tab that lost the lead hears so within this. */
 const LOST_WITHIN_MS = 1_000;
 
-type Frame = { rid?: number; push?: unknown; connect?: { resume?: { session?: string } }; connected?: object; batch?: { frames?: Frame[] } } & Record<string, unknown>;
+type Frame = { rid?: number; push?: unknown; connect?: { resume?: { session?: string } }; connected?: { serverTime?: Long }; batch?: { frames?: Frame[] } } & Record<string, unknown>;
 
 /** This tab among those of the same user. */
 export class Tabs {
@@ -57,11 +59,12 @@ export class Tabs {
   private giveUp: () => void;
   private readonly deafen: () => void;
 
-  /** `hurry` is called when another tab wants the connection that this one makes. */
+  /** `hurried` is called when another tab wants the connection that this one makes. */
   constructor(
     private readonly host: Host,
     private readonly neighbours: Neighbours,
     private readonly hurried: () => void,
+    private readonly loggedOut = (): void => {},
   ) {
     this.deafen = neighbours.listen((word) => this.hear(word));
     this.giveUp = this.lead(false);
@@ -70,13 +73,7 @@ export class Tabs {
   /** The host for the client of this tab. */
   shared(): Host {
     const { host } = this;
-    return {
-      fetch: (url, init) => host.fetch(url, init),
-      now: () => host.now(),
-      random: () => host.random(),
-      after: (ms, work) => host.after(ms, work),
-      socket: (url, protocol) => this.open(() => host.socket(url, protocol)),
-    };
+    return withSockets(host, (url, protocol) => this.open(() => host.socket(url, protocol)));
   }
 
   /** Asks the leader tab to connect now. */
@@ -124,7 +121,8 @@ export class Tabs {
   }
 
   private hear(word: Word): void {
-    if (!this.leading) this.socket?.tell(word);
+    if (word.kind === "loggedOut") this.loggedOut();
+    else if (!this.leading) this.socket?.tell(word);
     else if (word.kind === "hurry") this.hurried();
     else if (word.kind === "hello" && this.socket?.isOpen !== true) this.neighbours.post({ kind: "wait", to: word.from });
     else this.socket?.serve(word);
@@ -140,6 +138,8 @@ class TabSocket implements SocketLike {
   /** Present while this tab leads. */
   private line: SocketLike | undefined;
   private connected: object | undefined;
+  /** How far the server's clock is ahead of this device's. */
+  private clockOffsetMs = 0;
   private readonly asked = new Map<number, { from: string; rid: number }>();
   private nextRid = OTHERS_FROM;
   private state: "waiting" | "following" | "leading" | "closed" = "waiting";
@@ -208,6 +208,8 @@ class TabSocket implements SocketLike {
     } else if (word.kind === "open") {
       this.state = "following";
       this.onopen?.();
+    } else if (word.kind === "hear" && parse(word.data).closing !== undefined) {
+      this.onmessage?.({ data: word.data });
     }
   }
 
@@ -243,7 +245,7 @@ class TabSocket implements SocketLike {
     const frame = parse(word.data);
     const rid = frame.rid ?? 0;
     if (frame.connect !== undefined) {
-      const connected = { ...this.connected, session: NO_SESSION, resumed: false };
+      const connected = { ...this.connected, session: NO_SESSION, resumed: false, serverTime: this.host.now() + this.clockOffsetMs };
       this.neighbours.post({ kind: "hear", to: word.from, data: JSON.stringify({ rid, connected }) });
       return;
     }
@@ -261,6 +263,7 @@ class TabSocket implements SocketLike {
     for (const one of frame.batch?.frames ?? [frame]) {
       if (one.connected !== undefined) {
         this.connected = one.connected;
+        if (one.connected.serverTime !== undefined) this.clockOffsetMs = long(one.connected.serverTime) - this.host.now();
         this.neighbours.post({ kind: "ready" });
       } else if (!one.rid) {
         // Numbers of pushes are for resuming, which is this tab's business.

@@ -1,0 +1,324 @@
+// The user's changes until the server has them: shown at once, stored, and sent in order.
+
+import { Backlog } from "../backlog.js";
+import { newKey } from "../ids.js";
+import type { Link } from "../link.js";
+import type { Pacer } from "../pacer.js";
+import { LEVEL_KEYS } from "../repetition.js";
+import { ended, isEnded, isError, outcomeUnknown, RequestError, tooMuch } from "../request_error.js";
+import { OutboxRows } from "../store/outbox_rows.js";
+import type { Transaction } from "../store/storage.js";
+import { long, type WireConversation } from "../wire.js";
+import { type Intent, requestOf, type WaitingChange } from "./change.js";
+import { type Context, ignore } from "./context.js";
+import type { ConversationList } from "./conversation_list.js";
+import { adoptFields, historyReset, PENDING_MAX_MS, setFailure, tooOld } from "./failure.js";
+
+const CHANGES = "outbox/changes/";
+/** Changes that wait in one conversation. */
+const LANE_MAX = 1_000;
+/** Of these kinds only the latest counts, and it goes out at most this often. */
+const PACE_MS: Partial<Record<Intent["kind"], number>> = { read: 1_000, draft: 1_500 };
+
+interface Entry {
+  change: WaitingChange;
+  /** `gone`: another tab has sent or discarded it. It is shown until the server has said which. */
+  stage: "storing" | "waiting" | "gone";
+  waiters: { done: () => void; fail: (error: unknown) => void }[];
+}
+
+/** `overtaken`: the server has taken the change, but other news of its conversation came before the response. */
+export type Outcome = "taken" | "overtaken" | "unknown";
+
+/** Brings the model up to date before it stops showing a change. */
+type Confirm = (change: WaitingChange, outcome: Outcome) => Promise<void>;
+
+/** Edits, recalls, reactions, pins, read marks, settings and schedules. The event `changes` names the conversation. */
+export class Changes {
+  /** The changes of one lane go out one after the other. */
+  private readonly lanes = new Map<string, Entry[]>();
+  private readonly inFlight = new Map<string, { id?: string; stop: AbortController }>();
+  private readonly ready = new Backlog((lane) => this.run(lane));
+  private readonly rows: OutboxRows<WaitingChange>;
+  /** A server that was restored from a backup gives known `seq`s to other messages, so changes wait for its word. */
+  private isHeld = true;
+
+  constructor(
+    private readonly context: Context,
+    private readonly conversations: ConversationList,
+    private readonly link: Link,
+    private readonly pacer: Pacer,
+    private readonly confirm: Confirm,
+  ) {
+    this.rows = new OutboxRows(context.host, context.storage, CHANGES, ({ id }) => id);
+    context.events.on("messages", (id) => this.flow(id));
+  }
+
+  /** The changes that wait, of one conversation or of all, and those that were refused while nobody awaited them. */
+  list(id?: string): WaitingChange[] {
+    const changes = this.entries().map(({ change }) => change);
+    return changes.filter(({ conversation }) => id === undefined || conversation === id).sort((a, b) => a.order - b.order);
+  }
+
+  /** Takes a change back, or dismisses its refusal. False if the server may have it already. */
+  discard(changeId: string): boolean {
+    const entry = this.entries().find(({ change }) => change.id === changeId);
+    if (entry === undefined) return false;
+
+    this.interrupt(entry);
+    this.remove(entry);
+    return entry.change.isTried !== true && entry.stage !== "gone";
+  }
+
+  /** Shows a change, and resolves when the server has it or it is discarded. Rejects if it is refused. */
+  make(id: string, intent: Intent): Promise<void> {
+    return new Promise((done, fail) => {
+      this.add(id, intent).waiters.push({ done, fail });
+      if (this.link.state.kind === "ended") this.follow();
+    });
+  }
+
+  /** As `make`, for a change that nobody awaits. */
+  note(id: string, intent: Intent): void {
+    this.add(id, intent);
+  }
+
+  /** Takes up what an earlier run or another tab has stored, and drops what another tab has removed. */
+  async restore(transaction: Transaction): Promise<void> {
+    const { rows, gone } = await this.rows.read(transaction);
+    const known = new Map(this.entries().map((entry) => [entry.change.id, entry]));
+
+    for (const change of rows) {
+      const entry = known.get(change.id);
+      if (change.failure !== undefined && this.isOld(change)) this.rows.remove(change.id);
+      else if (entry === undefined) this.insert({ change, stage: "waiting", waiters: [] });
+      else if (adoptFields(entry.change, change)) this.adopted(entry);
+    }
+    for (const entry of gone.flatMap((id) => known.get(id) ?? [])) {
+      entry.stage = "gone";
+      if (this.isHeld || entry.change.failure !== undefined) this.remove(entry);
+      else this.flow(laneOf(entry.change));
+    }
+  }
+
+  /** Follows the connection's state. */
+  follow(): void {
+    const { kind } = this.link.state;
+    if (kind === "online") return;
+    this.isHeld = true;
+    for (const { stop } of this.inFlight.values()) stop.abort();
+    if (kind !== "ended") return;
+
+    for (const entry of this.entries()) {
+      for (const { fail } of entry.waiters.splice(0)) fail(ended(entry.change.isTried));
+      // No later run would send it.
+      if (!this.context.storage.hasStore) this.remove(entry);
+    }
+  }
+
+  /** The server has said whether it still has the history that the changes were made for. */
+  release(isReset: boolean): void {
+    for (const entry of isReset ? this.entries() : []) {
+      const { change } = entry;
+      const isGuarded = this.link.level >= LEVEL_KEYS && change.asOf !== undefined;
+      if (isGuarded || change.failure !== undefined || !("seq" in change) || change.seq === undefined) continue;
+      this.interrupt(entry);
+      this.fail(entry, historyReset());
+    }
+
+    if (!this.isHeld || this.link.state.kind !== "online") return;
+    this.isHeld = false;
+    for (const lane of this.lanes.keys()) this.flow(lane);
+  }
+
+  /** Sends what waits only for its pace. */
+  flush(): void {
+    for (const lane of this.lanes.keys()) this.ready.add(lane);
+  }
+
+  private add(id: string, intent: Intent): Entry {
+    const { host, storage } = this.context;
+    const seq = "seq" in intent ? intent.seq : undefined;
+    const asOf = seq === undefined ? undefined : this.conversations.peek(id).timeOf(seq);
+    const change = { ...intent, id: newKey(host), conversation: id, order: this.rows.nextOrder(), asOf };
+    const entry: Entry = { change, stage: storage.isUsable ? "storing" : "waiting", waiters: [] };
+
+    if ((this.lanes.get(laneOf(change))?.length ?? 0) >= LANE_MAX) throw tooMuch();
+    if (storage.hasStore && !storage.isUsable) return this.closed(entry);
+    if (storage.isUsable) void this.rows.save(change).then(() => this.stored(entry));
+    this.insert(entry);
+    return entry;
+  }
+
+  /** A client that is closed neither stores nor shows a change. */
+  private closed(entry: Entry): Entry {
+    queueMicrotask(() => entry.waiters[0]?.fail(ended()));
+    return entry;
+  }
+
+  private stored(entry: Entry): void {
+    if (entry.stage === "storing") entry.stage = "waiting";
+    this.flow(laneOf(entry.change));
+  }
+
+  private insert(entry: Entry): void {
+    const lane = laneOf(entry.change);
+    const entries = [...(this.lanes.get(lane) ?? []), entry].sort((a, b) => a.change.order - b.change.order);
+    this.lanes.set(lane, entries);
+
+    const replaced = entry.change.kind in PACE_MS ? entries.slice(0, -1) : [];
+    for (const other of replaced) entries.at(-1)?.waiters.push(...other.waiters.splice(0));
+    this.show(entry, entry.change.failure === undefined);
+    for (const other of replaced) this.remove(other);
+    this.flow(lane);
+  }
+
+  /** Another tab has tried a change. */
+  private adopted(entry: Entry): void {
+    const { failure, failureCode = 0, failureName = "", isTried } = entry.change;
+    if (failure !== undefined) this.fail(entry, new RequestError(failureCode, failureName, failure, isTried));
+  }
+
+  private show({ change }: Entry, isWaiting: boolean): void {
+    const { conversation: id } = change;
+    if ("cmid" in change) {
+      this.context.events.emit("scheduled");
+    } else {
+      (isWaiting ? this.conversations.get(id) : this.conversations.peek(id)).setWaiting(change, isWaiting);
+      // Applications mark a conversation as read whenever its messages change.
+      if (change.kind === "read" && change.thread === undefined) this.context.events.emit("conversations");
+      else this.conversations.changed(id);
+    }
+    this.context.events.emit("changes", id);
+  }
+
+  private remove(entry: Entry): void {
+    if (!this.has(entry)) return;
+    const lane = laneOf(entry.change);
+    const others = this.lanes.get(lane)?.filter((other) => other !== entry) ?? [];
+    if (others.length > 0) this.lanes.set(lane, others);
+    else this.lanes.delete(lane);
+
+    this.rows.remove(entry.change.id);
+    this.show(entry, false);
+    for (const { done } of entry.waiters.splice(0)) done();
+  }
+
+  /** Rolls a change back. Its refusal goes to those who await it, or else stays in the list. */
+  private fail(entry: Entry, error: unknown): void {
+    if (!this.has(entry)) return;
+    const { change } = entry;
+    const waiters = entry.waiters.splice(0);
+    for (const { fail } of waiters) fail(error);
+
+    const isOfNoUse = change.kind === "read" || (change.kind === "draft" && isError(error, "ConversationNotFound"));
+    if (waiters.length > 0 || isOfNoUse) {
+      this.remove(entry);
+      return;
+    }
+    setFailure(change, error);
+    void this.rows.save(change);
+    this.show(entry, false);
+  }
+
+  private interrupt({ change }: Entry): void {
+    const flight = this.inFlight.get(laneOf(change));
+    if (flight?.id === change.id) flight.stop.abort();
+  }
+
+  /** The change of a lane whose turn it is, if it can go. */
+  private next(lane: string): Entry | undefined {
+    const entry = this.lanes.get(lane)?.find(({ change }) => change.failure === undefined);
+    if (this.isHeld || entry === undefined || entry.stage === "storing") return undefined;
+
+    // A private conversation has no settings before its first message.
+    const conversation = this.conversations.all.get(lane);
+    const isBeginning = conversation?.exists === false && conversation.outgoing.some(({ failure }) => failure === undefined);
+    return isBeginning ? undefined : entry;
+  }
+
+  private flow(lane: string): void {
+    const entry = this.next(lane);
+    if (entry === undefined || this.inFlight.has(lane)) return;
+
+    const pace = PACE_MS[entry.change.kind];
+    if (pace === undefined) this.ready.add(lane);
+    else this.pacer.run(lane, pace, () => this.ready.add(lane));
+  }
+
+  private async run(lane: string): Promise<void> {
+    if (this.next(lane) === undefined || this.inFlight.has(lane)) return;
+    const flight: { id?: string; stop: AbortController } = { stop: new AbortController() };
+    const { signal } = flight.stop;
+    this.inFlight.set(lane, flight);
+
+    const work = async (): Promise<void> => {
+      const entry = this.next(lane);
+      flight.id = entry?.change.id;
+      if (entry !== undefined) await this.attempt(entry, signal);
+    };
+    // It rejects only if it is interrupted.
+    await this.rows.inTurn(lane, signal, { reread: (transaction) => this.restore(transaction), progress: () => this.next(lane), work }).catch(ignore);
+    this.inFlight.delete(lane);
+    this.flow(lane);
+  }
+
+  private async attempt(entry: Entry, signal: AbortSignal): Promise<void> {
+    const { change, stage } = entry;
+    const conversation = this.conversations.peek(change.conversation);
+    const { descriptions } = conversation;
+    // An older server does not recognize a repetition, and may refuse it because the first attempt worked.
+    const isInDoubt = change.isTried === true && this.link.level < LEVEL_KEYS;
+
+    try {
+      if (stage !== "gone") await this.send(change, signal);
+    } catch (error) {
+      if (signal.aborted || isEnded(error)) return;
+      // A mark or a hiding is put in other words if its first attempt has worked.
+      if (!isError(error, "KeyUsed")) return this.fail(entry, isInDoubt ? outcomeUnknown() : error);
+    }
+
+    const taken = descriptions === conversation.descriptions ? "taken" : "overtaken";
+    // If this fails, the next sync brings it.
+    await this.confirm(change, stage === "gone" ? "unknown" : taken).catch(ignore);
+    this.remove(entry);
+  }
+
+  private async send(change: WaitingChange, signal: AbortSignal): Promise<void> {
+    const { link } = this;
+    const { id: key, conversation, asOf } = change;
+    if (change.kind === "schedule" && this.isOld(change) && change.at < link.serverNow()) throw tooOld();
+    if (change.kind === "edit" && change.options !== undefined && link.level < LEVEL_KEYS) {
+      throw new RequestError(0, "Unsupported", "This server cannot change the options of a message.");
+    }
+
+    // These two depend on what other devices and users have done while they waited.
+    const isRelative = change.kind === "mark" || change.kind === "unlist";
+    const present = isRelative ? await link.ask<WireConversation>({ conversationGet: { conversation } }, true, signal) : undefined;
+
+    signal.throwIfAborted();
+    if (change.isTried !== true) {
+      change.isTried = true;
+      if (!(change.kind in PACE_MS)) void this.rows.save(change);
+    }
+    await link.ask({ ...requestOf(change, this.context.user, long(present?.head), present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal);
+  }
+
+  private isOld({ order }: WaitingChange): boolean {
+    return this.context.host.now() - order > PENDING_MAX_MS;
+  }
+
+  private has(entry: Entry): boolean {
+    return this.lanes.get(laneOf(entry.change))?.includes(entry) === true;
+  }
+
+  private entries(): Entry[] {
+    return [...this.lanes.values()].flat();
+  }
+}
+
+function laneOf(change: WaitingChange): string {
+  if ("cmid" in change) return "scheduled";
+  if (change.kind === "read") return `${change.conversation} read ${change.thread ?? ""}`;
+  return change.kind === "draft" ? `${change.conversation} draft` : change.conversation;
+}

@@ -1,0 +1,44 @@
+// Why a message or a change in the outbox was given up.
+
+import { ApiError } from "../account.js";
+import { RequestError } from "../request_error.js";
+
+/** The server remembers a key for a week. A later attempt might take effect twice, so the user must ask. */
+export const PENDING_MAX_MS = 6 * 86_400_000;
+
+/** What the outbox notes on its entries. */
+export interface Attempted {
+  /** Why it was refused; undefined while it is under way. */
+  failure?: string;
+  /** The error code of the refusal. */
+  failureCode?: number;
+  /** The name of that code, such as `Muted`. */
+  failureName?: string;
+  /** Whether an attempt may have reached the server. */
+  isTried?: boolean;
+}
+
+/** `undefined` makes the entry pending again. */
+export function setFailure(entry: Attempted, error: unknown): void {
+  entry.failure = error === undefined ? undefined : error instanceof Error ? error.message : "It was not sent.";
+  entry.failureCode = error instanceof RequestError || error instanceof ApiError ? error.code : undefined;
+  entry.failureName = error instanceof RequestError ? error.errorName : undefined;
+  // The server would have recognized an earlier attempt that worked.
+  if (error instanceof RequestError && error.code !== 0 && !error.isOutcomeUnknown) entry.isTried = false;
+}
+
+/** Takes what another tab has stored of an entry. The object stays the same, since applications keep it. */
+export function adoptFields<Entry extends object>(entry: Entry, stored: Entry): boolean {
+  const names = Object.keys({ ...entry, ...stored }) as (keyof Entry)[];
+  const changed = names.filter((name) => JSON.stringify(entry[name]) !== JSON.stringify(stored[name]));
+  for (const name of changed) entry[name] = stored[name];
+  return changed.length > 0;
+}
+
+export function tooOld(): RequestError {
+  return new RequestError(0, "TooOld", "It has waited for too long.");
+}
+
+export function historyReset(): RequestError {
+  return new RequestError(0, "HistoryReset", "The history was fetched anew, so this may now mean another message.");
+}

@@ -1,0 +1,112 @@
+// Rows of the outbox, which every tab reads and writes, and which one tab at a time works on.
+
+import type { Host } from "../host.js";
+import type { Storage, Transaction } from "./storage.js";
+
+/** A tab that has the turn and shows no progress for this long is taken to be asleep, and loses it. */
+const TURN_IDLE_MS = 10_000;
+
+/** What the store has, apart from the rows that this client is still writing. */
+export interface StoredRows<Row> {
+  /** In the order of the outbox. */
+  rows: Row[];
+  /** The ids of the rows that another tab has removed. */
+  gone: string[];
+}
+
+/** The rows below a prefix, each with an id in base64. */
+export class OutboxRows<Row extends { order: number }> {
+  /** How many writes of each row are not committed yet. */
+  private readonly writing = new Map<string, number>();
+  /** The rows that are known to have been stored. */
+  private readonly stored = new Set<string>();
+  private lastOrder = 0;
+
+  constructor(
+    private readonly host: Host,
+    private readonly storage: Storage,
+    private readonly prefix: string,
+    private readonly idOf: (row: Row) => string,
+  ) {}
+
+  /** A place in the outbox: the present time, but later than all before it. */
+  nextOrder(): number {
+    this.lastOrder = Math.max(this.lastOrder + 1, this.host.now());
+    return this.lastOrder;
+  }
+
+  async read(transaction: Transaction): Promise<StoredRows<Row>> {
+    const all = [...(await transaction.list<Row>(this.prefix)).values()].sort((a, b) => a.order - b.order);
+    const ids = new Set(all.map(this.idOf));
+    this.lastOrder = Math.max(this.lastOrder, all.at(-1)?.order ?? 0);
+
+    const gone = [...this.stored].filter((id) => !ids.has(id) && !this.writing.has(id));
+    const rows = all.filter((row) => !this.writing.has(this.idOf(row)));
+    for (const id of gone) this.stored.delete(id);
+    for (const row of rows) this.stored.add(this.idOf(row));
+    return { rows, gone };
+  }
+
+  /** Stores a row, unless another tab has removed it. */
+  save(row: Row): Promise<void> {
+    const id = this.idOf(row);
+    const mustExist = this.storage.isShared && this.stored.has(id);
+    if (this.storage.isUsable) this.stored.add(id);
+
+    return this.write(id, async (transaction, key) => {
+      if (!mustExist || (await transaction.value(key)) !== undefined) transaction.set(key, row);
+    });
+  }
+
+  remove(id: string): void {
+    this.stored.delete(id);
+    void this.write(id, (transaction, key) => transaction.set(key, undefined));
+  }
+
+  /**
+   * Runs `work` while no other tab works on the `lane`, and after `reread`, which finds what they have done. `progress`
+   * is a value that changes while another tab gets on.
+   */
+  async inTurn(lane: string, signal: AbortSignal, steps: { reread(transaction: Transaction): Promise<void>; progress(): unknown; work(): Promise<void> }): Promise<void> {
+    const { lock } = this.storage;
+    if (lock === undefined) return steps.work();
+
+    const waiting = new AbortController();
+    let cancel: () => void;
+    const watch = (before: unknown): void => {
+      cancel = this.host.after(TURN_IDLE_MS, () => (steps.progress() === before ? waiting.abort() : watch(steps.progress())));
+    };
+    watch(steps.progress());
+    signal.addEventListener("abort", () => waiting.abort());
+
+    const name = this.prefix + lane;
+    const granted = lock(name, waiting.signal).finally(() => cancel());
+    const release = await granted.catch(() => {
+      signal.throwIfAborted();
+      // Where locks fail altogether, the keys of the requests must do.
+      return lock(name).catch(() => () => {});
+    });
+    try {
+      await this.storage.run(steps.reread);
+      signal.throwIfAborted();
+      await steps.work();
+    } finally {
+      // The next tab must find what this one has done.
+      void this.storage.run(() => {}).then(release);
+    }
+  }
+
+  private async write(id: string, job: (transaction: Transaction, key: string) => unknown): Promise<void> {
+    this.writing.set(id, (this.writing.get(id) ?? 0) + 1);
+    await this.storage.run((transaction) => job(transaction, this.prefix + keyOf(id)));
+
+    const left = (this.writing.get(id) ?? 1) - 1;
+    if (left > 0) this.writing.set(id, left);
+    else this.writing.delete(id);
+  }
+}
+
+/** The slash of base64 would begin another level of keys. */
+export function keyOf(id: string): string {
+  return id.replaceAll("/", "_");
+}

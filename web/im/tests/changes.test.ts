@@ -1,0 +1,215 @@
+// Tests of changes that wait for the server: what they show, and what becomes of them after restarts and in other tabs.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Client } from "../src/client";
+import type { HttpRequest } from "../src/files/transport";
+import { words } from "../src/state/log";
+import { MemoryStore, type Store } from "../src/store/store";
+import { CHAT, Server, TabStores, text } from "./server";
+
+const ignore = (): void => {};
+const shown = (client: Client): string[] => client.conversation(CHAT).timeline().map(words);
+
+async function entered(server: Server, store?: Store): Promise<Client> {
+  const client = await server.open({ store });
+  client.enter(CHAT).catch(ignore);
+  await server.run();
+  return client;
+}
+
+function serverWith(...said: string[]): Server {
+  const server = new Server();
+  for (const one of said) server.say(one);
+  server.state = { unread: said.length };
+  return server;
+}
+
+test("changes made offline show at once and after a restart, and then reach the server", async () => {
+  const server = serverWith("wrong chat", "tpyo", "yes?");
+  const store = new MemoryStore();
+  const first = await entered(server, store);
+  server.cut();
+
+  const look = (client: Client): unknown[] => {
+    const { last, pinned, unread, draft } = client.conversation(CHAT);
+    return [shown(client), last?.reactions, pinned, client.muted(CHAT), unread, draft];
+  };
+  const expected = [["Message withdrawn", "typo", "yes?"], { "+1": 1 }, true, true, 0, "half a"];
+  const { settings, scheduled } = first;
+  const made = [first.recall(CHAT, 1), first.edit(CHAT, 2, text("typo")), first.react(CHAT, "3", "+1"), settings.pin(CHAT, true), settings.mute(CHAT, true)];
+  for (const change of [...made, scheduled.add(CHAT, 9_000_000, text("later"))]) change.catch(ignore);
+  first.read(CHAT);
+  settings.draft(CHAT, "half a");
+  assert.deepEqual(look(first), expected);
+  await first.close();
+
+  const second = await entered(server, store);
+  assert.deepEqual([look(second), second.scheduled.messages.length], [expected, 1]);
+  assert.deepEqual(await second.search("wrong"), []);
+
+  await server.heal(second);
+  assert.deepEqual(look(second), expected);
+  assert.deepEqual([second.changes.list(), await store.list("outbox/"), server.got("schedule").length], [[], [], 1]);
+  assert.deepEqual(look(await entered(server)), expected);
+});
+
+test("a refused change is rolled back, and its refusal goes to who awaits it or else stays in the list", async () => {
+  const server = serverWith("old");
+  server.responses.set("edit", { error: { code: 3027, name: "TooLate" } });
+  const store = new MemoryStore();
+  const first = await entered(server, store);
+
+  const refusal = assert.rejects(first.edit(CHAT, 1, text("new")), { errorName: "TooLate" });
+  assert.deepEqual(shown(first), ["new"]);
+  await server.run();
+  await refusal;
+  assert.deepEqual([shown(first), first.changes.list()], [["old"], []]);
+
+  server.cut();
+  first.edit(CHAT, 1, text("newer")).catch(ignore);
+  await first.close();
+  await server.heal();
+  const second = await entered(server, store);
+  assert.deepEqual([shown(second), second.changes.list(CHAT).map(({ failureName }) => failureName)], [["old"], ["TooLate"]]);
+});
+
+test("what waits can be taken back, and what the server may have says so", async () => {
+  const server = serverWith("hello");
+  server.responses.set("send", undefined);
+  const client = await entered(server, new MemoryStore());
+  const tried = await client.queue(CHAT, text("perhaps sent"));
+  await server.run();
+  server.cut();
+
+  const { cmid } = await client.queue(CHAT, text("angry words"));
+  void client.recall(CHAT, 1);
+  client.read(CHAT);
+  void client.scheduled.add(CHAT, 1, text("overdue"), {}, "a2V5");
+  void client.scheduled.cancel("a2V5");
+  assert.deepEqual([client.discard(CHAT, cmid), client.discard(CHAT, tried.cmid)], [true, false]);
+  for (const { id, kind } of client.changes.list()) assert.ok(kind === "cancelScheduled" || client.changes.discard(id));
+  assert.deepEqual([shown(client), client.unread(), client.scheduled.messages], [["hello"], 1, []]);
+
+  await server.heal(client);
+  assert.deepEqual(["send", "withdraw", "read", "schedule"].map((name) => server.got(name).length), [1, 0, 0, 0]);
+});
+
+test("a change keeps its key and the time of its message over a cut, and does not show on the message that has its number after a restore", async () => {
+  const server = serverWith("mine");
+  const at = String(server.messages[0]?.at);
+  server.responses.set("withdraw", undefined);
+  const client = await entered(server);
+  client.recall(CHAT, 1).catch(ignore);
+  await server.run();
+
+  server.cut();
+  server.messages.length = 0;
+  server.say("another");
+  server.wasRestored = true;
+  await server.heal(client);
+
+  const [first, second] = server.heard.filter((frame) => "withdraw" in frame);
+  assert.deepEqual([first?.asOf, second?.asOf, second?.key, shown(client)], [at, at, first?.key, ["another"]]);
+});
+
+test("after a restore of a server that cannot check the time, a change of a message fails and a setting goes on", async () => {
+  const server = serverWith("mine");
+  server.connected = {};
+  const client = await entered(server);
+  server.cut();
+  const refusal = assert.rejects(client.recall(CHAT, 1), { errorName: "HistoryReset" });
+  client.read(CHAT);
+  void client.settings.pin(CHAT, true);
+
+  server.wasRestored = true;
+  await server.heal(client);
+  await refusal;
+  assert.deepEqual([server.got("withdraw"), server.got("read"), client.unread(), client.conversation(CHAT).pinned], [[], [], 1, true]);
+});
+
+test("a conversation that was hidden offline stays listed if something has come meanwhile", async () => {
+  const server = serverWith("one");
+  const client = await entered(server);
+  server.cut();
+  void client.settings.hide(CHAT);
+  assert.equal(client.list().length, 0);
+
+  server.say("two");
+  await server.heal(client);
+  assert.deepEqual([client.list().length, server.got("conversationHide")], [1, []]);
+});
+
+test("a message says what its writer had seen, and reads no more than the server says", async () => {
+  const server = serverWith("see you there");
+  server.state = { read: 1 };
+  const client = await entered(server);
+  server.cut();
+  await client.queue(CHAT, text("on my way"));
+  server.say("do not come");
+  server.state = { read: 1, unread: 1 };
+
+  await server.heal(client);
+  assert.deepEqual([server.got("send")[0]?.seen, client.unread(), client.conversation(CHAT).read], ["1", 1, 1]);
+});
+
+test("tabs show each other's changes, take them back, and send each once and in order", async () => {
+  const server = serverWith("zero");
+  const stores = new TabStores();
+  const tabs = [await entered(server, stores.forTab()), await entered(server, stores.forTab())] as const;
+  server.cut();
+
+  void tabs[0].edit(CHAT, 1, text("one"));
+  const { cmid } = await tabs[0].queue(CHAT, text("angry words"));
+  await server.run();
+  assert.deepEqual([shown(tabs[1]), tabs[1].discard(CHAT, cmid)], [["one"], true]);
+  void tabs[1].edit(CHAT, 1, text("two"));
+  await server.run();
+
+  await server.heal(...tabs);
+  assert.deepEqual(server.got("edit").map(({ content }) => content.text.text), ["one", "two"]);
+  assert.deepEqual([server.got("send"), tabs.map(shown), await stores.values.list("outbox/")], [[], [["two"], ["two"]], []]);
+});
+
+test("of two tabs, one uploads a queued file", async () => {
+  const server = serverWith("hello");
+  const methods: string[] = [];
+  const transport = async ({ method }: HttpRequest) => {
+    methods.push(method);
+    return { status: 200, header: (name: string) => (name === "location" ? "/f1" : "5"), text: '{"content":{"file":{"file":{"id":"f1"}}}}' };
+  };
+  Object.assign(server.host, { transport });
+  const stores = new TabStores();
+  const tabs = [await entered(server, stores.forTab()), await entered(server, stores.forTab())] as const;
+
+  server.cut();
+  await tabs[0].queueFile(CHAT, new Blob(["bytes"]), "a.txt");
+  await server.run();
+  await server.heal(...tabs);
+  assert.deepEqual([methods, server.got("send").length], [["POST", "PATCH", "GET"], 1]);
+});
+
+test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the options of removed messages", async () => {
+  const server = serverWith("one", "two");
+  const gone = { seq: 2, at: 5, sender: "bob", cmid: "", gone: "GONE_HOW_RECALLED", options: { data: "door code" }, revision: 1, reactions: {}, ownReactions: [] };
+  const row = { head: 2, first: 1, read: 2, hasUnsentRead: true, draft: "half a", drafting: true, listed: true, pinned: true, title: "Bob", last: gone };
+  const rows = {
+    "cache/account": { format: 1, position: { userSeq: 1, heads: "h" }, roster: { friends: [], incoming: [], outgoing: [], blocked: [] }, scheduled: [] },
+    "cache/conversations/0": [[CHAT, row]],
+    [`cache/history/coverage/${CHAT}`]: { ranges: [{ low: 2, high: 2 }], revision: 1 },
+    [`cache/history/messages/${CHAT}/0`]: [gone],
+    "outbox/messages/a2V5": { conversation: CHAT, order: server.host.now(), outgoing: { cmid: "a2V5", content: text("unsent"), options: {}, at: 6 } },
+  };
+  const store = new MemoryStore();
+  await store.commit(new Map(Object.entries(rows).map(([key, value]) => [key, JSON.stringify(value)])));
+
+  server.isReachable = false;
+  const client = await server.open({ store });
+  const { title, pinned, draft, outgoing } = client.conversation(CHAT);
+  assert.deepEqual([title, pinned, draft, outgoing.length], ["Bob", true, "half a", 1]);
+  assert.doesNotMatch(JSON.stringify(await store.list("")), /door code/);
+  assert.equal(outgoing[0]?.isTried, true, "that version did not note its attempts");
+
+  await server.heal(client);
+  assert.deepEqual([server.got("read")[0]?.seq, server.got("conversationSet")[0]?.draft, server.got("send").length], ["2", "half a", 1]);
+});
