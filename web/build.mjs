@@ -37,8 +37,8 @@ const OFFLINE_PARTS = /^src\/(join\/view|messages\/(view|contacts\/people|write\
 const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
   { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
-  // It includes the chat client's store, which cannot be lazy: the first screen is read from it.
-  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 72_000 },
+  // It includes the chat client's store and outbox, which cannot be lazy: the first screen is read from them.
+  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 83_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
   { view: "embed", page: EMBED, parts: [], bytesMax: 5_000 },

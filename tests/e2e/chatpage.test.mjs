@@ -3,6 +3,7 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
 
+import { backendToken, chatToken, ok, privately, text } from "../harness/chat.mjs";
 import { Person } from "../harness/messages-page.mjs";
 import { ROOT } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -305,6 +306,64 @@ extended("messages are found by their words and shown in their place", shared, a
   await ana.type("Search messages", " of the moon");
   await ana.reads("Nothing found", ".search-pane");
   ana.assertSound();
+});
+
+extended("a quote leads to its message far back, and scrolling leads from there to the end", shared, async ({ later }) => {
+  const { ana, ben } = await friends(later);
+  await ben.say("the first word");
+  await ana.openChat(ben.name);
+  await ana.hears("the first word");
+
+  const token = chatToken({ sub: ben.name });
+  const say = (words, options) => ok(shared.node, "POST", `/messages?as=${ben.name}`, { token: backendToken(), body: { user: ana.name, content: text(words), options } });
+  for (let n = 1; n <= 150; n += 1) await say(`line ${n}`);
+  await say("as I said", { replyTo: 1 });
+  await until("ana to have read all", async () => (await ok(shared.node, "GET", `/conversations/${privately(ana.name, ben.name)}`, { token })).peerRead === "152");
+  await ana.page.reload();
+  await ana.hears("as I said");
+
+  await ana.tap(".quote");
+  await ana.reads("the first word", ".said.found");
+  assert.equal(await ana.times("as I said"), 0);
+  await until("the end to be reached", async () => {
+    await ana.page.$eval(".said-log", (log) => log.scrollTo({ top: log.scrollHeight }));
+    return (await ana.times("as I said")) === 1;
+  });
+  assert.equal((await ana.page.$$(".said")).length, 152);
+  ana.assertSound();
+});
+
+extended("what is done without a connection shows in every tab, can be taken back there, and otherwise arrives", shared, async ({ later }) => {
+  const { ana, ben } = await friends(later);
+  await ben.say("tpyo");
+  await ana.openChat(ben.name);
+  await ana.hears("tpyo");
+  const otherTab = new Person(ben.name, await ben.page.browserContext().newPage());
+  await otherTab.page.goto(ben.page.url());
+  await otherTab.hears("tpyo");
+
+  await shared.node.end("SIGKILL");
+  await otherTab.reads("Connecting…", ".notice");
+  await otherTab.tap(".said.own .bubble");
+  await otherTab.press("React with", ".choices");
+  await otherTab.tap(".said.own .bubble");
+  await otherTab.press("Delete for everyone", ".choices");
+  await otherTab.hears("Message deleted");
+  await otherTab.say("angry words");
+
+  await ben.page.bringToFront();
+  await ben.hears("angry words");
+  await ben.press("Take back", ".said-log");
+  await ben.press("Take the last one back", ".changes-bar");
+  await ben.hears("tpyo");
+  await ben.hears("👍");
+  await ben.say("kind words");
+
+  await shared.node.spawn();
+  await ana.hears("👍");
+  await ana.hears("kind words");
+  assert.deepEqual([await ana.times("tpyo"), await ana.times("angry words")], [1, 0]);
+  ben.assertSound();
 });
 
 extended("one's last message is changed with the keyboard alone", shared, async ({ later }) => {

@@ -36,6 +36,8 @@ export interface BubbleActions {
   hide: (message: Message) => void;
   resend: (outgoing: Outgoing) => void;
   discard: (outgoing: Outgoing) => void;
+  /** Shows the message that another one quotes. */
+  reveal: (seq: number) => void;
   /** Unfolds or folds what can be done with it. */
   unfold: (message: Message) => void;
 }
@@ -49,19 +51,21 @@ export interface Place {
 }
 
 /** The status of an own message across all recipients: `sent`, `delivered` or `read`. */
-export function progress(conversation: Conversation, seq: number): "sent" | "delivered" | "read" {
-  const { read, delivered } = conversation.receipts(seq);
+export function progress(conversation: Conversation, message: number | Message): "sent" | "delivered" | "read" {
+  const { read, delivered } = conversation.receipts(message);
   const all = conversation.group === undefined ? 1 : Math.max(1, conversation.members - 1);
   return read >= all ? "read" : delivered >= all ? "delivered" : "sent";
 }
 
 /** All that a bubble shows, in a form to compare. */
 export function signature(client: Client, conversation: Conversation, message: Message, place: Place): string {
-  const tick = message.sender === client.user ? progress(conversation, message.seq) : "";
+  const tick = message.sender === client.user ? progress(conversation, message) : "";
   const quoted = message.replyTo === undefined ? undefined : quote(client, conversation, message.replyTo);
   const names = [message.sender, ...(message.content?.tip?.users ?? [])].map((user) => client.name(user));
-  const readers = place.unfolded ? conversation.receipts(message.seq).read : 0;
-  return JSON.stringify([message.seq, message.revision, message.gone, tick, quoted, names, place, readers, conversation.threads.get(message.seq)?.unread]);
+  const readers = place.unfolded ? conversation.receipts(message).read : 0;
+  // A change that waits has no revision yet.
+  const waiting = message.isChanging && [message.content, message.reactions, message.pinned];
+  return JSON.stringify([message.seq, message.revision, waiting, message.gone, tick, quoted, names, place, readers, conversation.threads.get(message.seq)?.unread]);
 }
 
 /** Draws a stored message. `media` is its picture, player or card, if it has one. */
@@ -70,11 +74,11 @@ export function bubble(client: Client, conversation: Conversation, message: Mess
   const own = message.sender === client.user;
   const body = h("div", { class: "bubble" });
   if (!own && conversation.group !== undefined && !place.joined) body.append(h("span", { class: "chat-name", text: client.name(message.sender), attrs: { dir: "auto" } }));
-  if (message.replyTo !== undefined) body.append(h("span", { class: "quote" }, ...lineParts(quote(client, conversation, message.replyTo))));
+  if (message.replyTo !== undefined) body.append(quoteButton(client, conversation, message.replyTo, actions));
   const call = callSummary(message.content);
   body.append(call === undefined ? (media ?? text(message, client.name(client.user))) : callCard(message, call, actions));
   // The server writes the end of a call into its message, which is no edit to the reader.
-  body.append(foot(message.at, message.edited && call === undefined, own ? progress(conversation, message.seq) : undefined));
+  body.append(foot(message.at, message.edited && call === undefined, own ? progress(conversation, message) : undefined));
   const row = h("div", { class: "said-row" }, body);
   if (message.gone === undefined) {
     const more = iconButton("more", t("messageActions"), () => actions.unfold(message));
@@ -100,7 +104,7 @@ export function bubble(client: Client, conversation: Conversation, message: Mess
 }
 
 /** Draws a message that is not acknowledged. `own` is what its sender is called. */
-export function outgoingBubble(outgoing: Outgoing, joined: boolean, own: string, media: HTMLElement | undefined, actions: BubbleActions): HTMLElement {
+export function outgoingBubble(outgoing: Outgoing, { joined, isOffline }: { joined: boolean; isOffline: boolean }, own: string, media: HTMLElement | undefined, actions: BubbleActions): HTMLElement {
   const pending = { content: outgoing.content, gone: undefined };
   const body = h("div", { class: "bubble" }, media ?? text(pending, own), foot(outgoing.at, false, outgoing.failure === undefined ? "sending" : "failed"));
   const item = h("li", { class: classes(true, { joined, unfolded: false }, false) }, h("div", { class: "said-row" }, body));
@@ -108,8 +112,14 @@ export function outgoingBubble(outgoing: Outgoing, joined: boolean, own: string,
     const again = textButton(t("sendAgain"), "quiet", () => actions.resend(outgoing));
     const discard = textButton(t("discard"), "quiet", () => actions.discard(outgoing));
     item.append(h("div", { class: "choices" }, h("span", { class: "chat-failure", text: refusalText(outgoing.failureCode, outgoing.failure) }), again, discard));
+  } else if (isOffline) {
+    item.append(h("div", { class: "choices" }, textButton(t("takeBack"), "quiet", () => actions.discard(outgoing))));
   }
   return item;
+}
+
+function quoteButton(client: Client, conversation: Conversation, seq: number, actions: BubbleActions): HTMLElement {
+  return h("button", { class: "quote", attrs: { type: "button" }, on: { click: () => actions.reveal(seq) } }, ...lineParts(quote(client, conversation, seq)));
 }
 
 /** Leads from a message into its thread. */
@@ -166,9 +176,9 @@ function choices(message: Message, own: boolean, actions: BubbleActions): HTMLEl
 }
 
 /** Who has read a message of one's own in a group, as far as it is known here. */
-function readers(client: Client, conversation: Conversation, { sender, seq }: Message): HTMLElement[] {
-  if (sender !== client.user || conversation.group === undefined) return [];
-  const read = [...conversation.cursors].filter(([user, cursor]) => user !== client.user && cursor.read >= seq).map(([user]) => client.name(user));
+function readers(client: Client, conversation: Conversation, message: Message): HTMLElement[] {
+  if (message.sender !== client.user || conversation.group === undefined) return [];
+  const read = conversation.readers(message).map((user) => client.name(user));
   const names = listText(read.slice(0, READERS_MAX), read.length - READERS_MAX);
   return [h("span", { class: "talk-line readers", text: read.length === 0 ? t("readByNobody") : t("readBy", { names }) })];
 }

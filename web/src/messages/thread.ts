@@ -5,6 +5,7 @@ import { h, setText, show } from "../core/dom";
 import { arrange } from "../core/rows";
 import { withWords } from "../core/words";
 import { openCall } from "./calls/tab";
+import { ChangesBar } from "./changes_bar";
 import { failureText } from "./failure";
 import { bubble, outgoingBubble, signature, type BubbleActions } from "./bubble";
 import { Compose } from "./write/compose";
@@ -22,11 +23,9 @@ import { t } from "../words/messages";
 
 /** How far from its end the log may be and still follow new messages, in pixels. */
 const FOLLOW_PX = 80;
-/** Pages that are fetched to show a message that was found. */
-const REVEAL_PAGES = 40;
 /** Pages that are fetched to reach the first unread message. */
 const UNREAD_PAGES = 10;
-/** How near to its top it fetches older messages. */
+/** How near to its top it fetches older messages, and after a jump how near to its end newer ones. */
 const OLDER_PX = 240;
 
 /** A conversation on the page. `back` leaves it, on a phone. */
@@ -55,11 +54,12 @@ export class ThreadView {
   private readonly join = h("div", { class: "join-group" });
   private readonly joinText = h("span");
   private readonly repliesBar: RepliesBar;
+  private readonly changesBar: ChangesBar;
   /** The root of the thread whose replies are shown instead of the conversation. */
   private root: number | undefined;
   private unfolded = 0;
   private fetching = false;
-  private readonly entering: Promise<void>;
+  private entering: Promise<void>;
   private asked = false;
   private more = true;
   private following = true;
@@ -75,10 +75,11 @@ export class ThreadView {
     report: (message) => this.take(() => void this.carry(this.report(message))),
     joinCall: () => void this.carry(openCall(this.client, () => this.client.calls.join(this.id)).catch(explainEndedCall)),
     forward: (message) => this.take(() => void this.carry(this.askWhereTo(message))),
-    pin: ({ seq, pinned }) => this.take(() => void this.carry(this.client.ask({ pinMessage: { conversation: this.id, seq: String(seq), unpin: pinned } }).then(() => this.pins.refresh()))),
+    pin: ({ seq, pinned }) => this.take(() => void this.carry(this.client.pin(this.id, seq, !pinned).then(() => this.pins.refresh()))),
     hide: ({ seq }) => void this.carry(this.client.hide(this.id, seq)),
     resend: ({ cmid }) => void this.client.resend(this.id, cmid),
-    discard: ({ cmid }) => this.client.discard(this.id, cmid),
+    discard: ({ cmid }) => void this.client.discard(this.id, cmid),
+    reveal: (seq) => void this.reveal(seq),
     unfold: ({ seq }) => {
       this.unfolded = this.unfolded === seq ? 0 : seq;
       this.render();
@@ -98,6 +99,7 @@ export class ThreadView {
     this.unreadLine = new UnreadLine(this.conversation);
     this.isOpening = this.unreadLine.isNeeded && client.ready;
     this.repliesBar = new RepliesBar(client, id, (root) => this.openThread(root));
+    this.changesBar = new ChangesBar(client, id);
     const carry = (work: Promise<void>) => void this.carry(work);
     this.compose = new Compose(client, this.conversation, {
       send: (content, options) => {
@@ -115,7 +117,7 @@ export class ThreadView {
     this.join.append(this.joinText, ask);
     this.pins = new PinsView(client, id, (seq) => void this.reveal(seq));
     const logArea = h("div", { class: "log-area" }, this.log, this.endButton.element);
-    this.element = h("section", { class: "thread", attrs: { "aria-label": t("conversation"), "data-drop-hint": t("dropFiles") } }, this.header(back), this.details, this.pins.element, this.repliesBar.element, logArea, this.failure, this.join, this.compose.element);
+    this.element = h("section", { class: "thread", attrs: { "aria-label": t("conversation"), "data-drop-hint": t("dropFiles") } }, this.header(back), this.details, this.pins.element, this.repliesBar.element, logArea, this.changesBar.element, this.failure, this.join, this.compose.element);
     show(this.failure, false);
     this.log.addEventListener("scroll", () => this.onScroll());
     // The tray and the panels take room from the log.
@@ -168,37 +170,44 @@ export class ThreadView {
   render(): void {
     this.renderHead();
     this.repliesBar.render(this.root);
-    const before = this.log.scrollHeight - this.log.scrollTop;
-    // Only older messages, which come in above, would move what the reader looks at.
-    const first = this.firstSeq();
+    this.changesBar.render();
+    // Messages that come in or leave above must not move what the reader looks at.
+    const anchor = this.following ? undefined : this.rowInSight();
     const focused = document.activeElement;
     const focusedRow = focused?.closest(".said-log [data-seq]")?.getAttribute("data-seq");
-    arrange(this.list, [...this.items(), ...this.uploads.in(this.id).map((upload) => this.uploadRow(upload).render())]);
+    const uploads = this.conversation.hasNewer ? [] : this.uploads.in(this.id);
+    arrange(this.list, [...this.items(), ...uploads.map((upload) => this.uploadRow(upload).render())]);
     if (focused instanceof HTMLElement && focused !== document.activeElement && this.log.contains(focused)) focused.focus({ preventScroll: true });
     else if (focusedRow && focused?.isConnected === false) this.refocus(focusedRow, focused);
     if (this.following) this.log.scrollTop = this.log.scrollHeight;
-    else if (this.firstSeq() !== first) this.log.scrollTop = this.log.scrollHeight - before;
+    else if (anchor?.row.isConnected === true) this.log.scrollTop += anchor.row.getBoundingClientRect().top - anchor.top;
     this.markRead();
   }
 
-  /** Shows one message, however long ago; what lies too far back stays there. */
+  /** Shows one message, however long ago. */
   async reveal(seq: number): Promise<void> {
+    // Until it is there, the log neither follows nor counts as read.
     this.following = false;
     this.isOpening = false;
+    this.fail("");
+    let message: Message | undefined;
     try {
-      await this.entering;
-      for (let pages = 0; pages < REVEAL_PAGES && (this.conversation.log?.low ?? 0) > seq; pages += 1) await this.client.older(this.id);
+      message = await this.client.jump(this.id, seq);
     } catch (error) {
       return this.fail(failureText(error));
     }
+    if (message === undefined || message.gone === "GONE_HOW_DELETED") return this.fail(t("messageUnavailable"));
+
     this.following = false;
-    this.root = this.conversation.log?.messages.find((message) => message.seq === seq)?.thread;
-    this.compose.moveTo(this.root);
+    this.more = true;
+    if (this.root !== message.thread) this.compose.moveTo(message.thread);
+    this.root = message.thread;
     this.render();
     const found = this.log.querySelector(`[data-seq="${seq}"]`);
-    if (found === null) return this.fail(t("tooFarBack"));
-    found.scrollIntoView({ block: "center" });
-    found.classList.add("found");
+    found?.scrollIntoView({ block: "center" });
+    found?.classList.add("found");
+    // A short log has no scroll event that would fetch what follows.
+    this.onScroll();
   }
 
   /** The head alone: how they are, and whether they write. */
@@ -230,7 +239,7 @@ export class ThreadView {
 
     if (this.root === undefined) this.client.read(this.id);
     // If it fails, the next drawing tries again.
-    else this.client.threads.read(this.id, this.root).catch(() => {});
+    else if (this.conversation.timeline(this.root).length > 0) this.client.threads.read(this.id, this.root).catch(() => {});
   }
 
   /** Shows the thread of a message, or without one the conversation. */
@@ -240,7 +249,7 @@ export class ThreadView {
     this.unfolded = 0;
     this.more = true;
     this.toEnd();
-    if (root !== undefined) void this.older();
+    if (root !== undefined) void this.entering.then(() => this.older(), () => {});
   }
 
   private inThread(options: Options): Options {
@@ -275,14 +284,23 @@ export class ThreadView {
     this.onScroll();
   }
 
-  private firstSeq(): string | undefined {
-    return this.list.querySelector<HTMLElement>("[data-seq]")?.dataset.seq;
+  /** A message in sight, and its place. Not the first: that is drawn anew when its sender's earlier one comes. */
+  private rowInSight(): { row: Element; top: number } | undefined {
+    const rows = [...this.list.querySelectorAll("[data-seq]")];
+    const { top } = this.log.getBoundingClientRect();
+    const row = rows.find((one, index) => index > 0 && one.getBoundingClientRect().bottom > top) ?? rows.at(-1);
+    return row && { row, top: row.getBoundingClientRect().top };
   }
 
   /** From now on the log shows its end. */
   private follow(): void {
     this.following = true;
     this.isOpening = false;
+    if (!this.conversation.hasNewer) return;
+
+    this.more = true;
+    this.entering = this.client.enter(this.id);
+    void this.carry(this.entering);
   }
 
   private toEnd(): void {
@@ -333,10 +351,11 @@ export class ThreadView {
       put(key, signature(client, conversation, message, place), () => bubble(client, conversation, message, place, this.mediaOf(key, message.content), this.actions));
       previous = message.content?.tip === undefined ? message : undefined;
     }
-    for (const outgoing of conversation.unsent(this.root)) {
+    const isOffline = client.state.kind !== "online";
+    for (const outgoing of conversation.hasNewer ? [] : conversation.unsent(this.root)) {
       date(outgoing.at);
       const joined = together(previous, { sender: client.user, at: outgoing.at });
-      put(outgoing.cmid, `out ${outgoing.failure} ${joined}`, () => outgoingBubble(outgoing, joined, client.name(client.user), this.mediaOf(outgoing.cmid, outgoing.content), this.actions));
+      put(outgoing.cmid, `out ${outgoing.failure} ${joined} ${isOffline}`, () => outgoingBubble(outgoing, { joined, isOffline }, client.name(client.user), this.mediaOf(outgoing.cmid, outgoing.content), this.actions));
       previous = { sender: client.user, at: outgoing.at };
     }
     for (const key of this.drawn.keys()) if (!used.has(key)) this.drawn.delete(key);
@@ -436,14 +455,25 @@ export class ThreadView {
     // A bubble is not drawn anew when only the user's own reactions have arrived.
     const { ownReactions } = this.shown().find(({ seq }) => seq === message.seq) ?? message;
     await this.carry(this.client.react(this.id, message.seq, reaction, ownReactions.includes(reaction)));
-    this.render();
   }
 
   private onScroll(): void {
     if (this.isOpening) return;
-    this.following = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight < FOLLOW_PX;
+    const { hasNewer, log } = this.conversation;
+    const below = this.log.scrollHeight - this.log.scrollTop - this.log.clientHeight;
+    this.following = below < FOLLOW_PX && !hasNewer;
     this.markRead();
-    if (this.log.scrollTop < OLDER_PX && this.more && !this.fetching && this.conversation.log !== undefined) void this.older();
+
+    if (this.fetching || log === undefined) return;
+    if (below < OLDER_PX && hasNewer) void this.newer();
+    else if (this.log.scrollTop < OLDER_PX && this.more) void this.older();
+  }
+
+  private async newer(): Promise<void> {
+    this.fetching = true;
+    // A long way down lets go of the oldest messages.
+    await this.carry(this.client.newer(this.id, this.root).then(() => void (this.more = true)));
+    this.fetching = false;
   }
 
   private async older(): Promise<void> {

@@ -13,7 +13,7 @@ import threadCss from "../style/thread.css" with { type: "text" };
 import { enterView } from "./account/enter";
 import { ListView } from "./list";
 import type { AccountPage } from "./account/page";
-import { failureText } from "./failure";
+import { failureText, refusalText } from "./failure";
 import { enter, keptLogIn, leave, tokenSource } from "./account/login";
 import { PushApi } from "./notify/api";
 import { Notifier } from "./notify/notifier";
@@ -220,7 +220,11 @@ class Desk {
     const people = soon(() => this.thread?.repeople());
     const { client } = this;
     this.endings.push(
-      client.on("state", () => this.renderState()),
+      client.on("state", () => {
+        this.renderState();
+        // What waits can be taken back only without a connection.
+        thread();
+      }),
       client.on("conversations", lists),
       client.on("calls", () => this.onCall()),
       client.on("people", () => {
@@ -284,7 +288,7 @@ class Desk {
     const { state, ready } = this.client;
     if (this.isLoggingOut) return;
     if (state.kind === "ended" && (state.reason === "loggedOut" || state.reason === "disabled")) return this.onLoginEnded();
-    const text = stateText(state, ready);
+    const text = [stateText(state, ready), causeText(state)].filter(Boolean).join(" ");
     setText(this.noticeText, text);
     show(this.notice, text !== "");
     setText(this.noticeButton, state.kind === "ended" ? t("useHere") : t("tryNow"));
@@ -375,6 +379,13 @@ function go(id: string): void {
 /** Whether it has been tried in vain for a while. */
 function isAway(state: LinkState): boolean {
   return state.kind === "connecting" && state.tries >= AWAY_TRIES;
+}
+
+/** Why the server does not let the page in, if it says so. One refusal is routine, as when a token has expired. */
+function causeText(state: LinkState): string {
+  const isLasting = isAway(state) || (state.kind === "ended" && state.reason === "broken");
+  const failure = "failure" in state ? state.failure : undefined;
+  return isLasting && failure !== undefined && failure.code !== 0 ? refusalText(failure.code, failure.message) : "";
 }
 
 function stateText(state: LinkState, ready: boolean): string {
