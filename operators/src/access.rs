@@ -46,6 +46,8 @@ const VIEWER: &[(&str, Grants)] = &[
     ("GET /v1/console/session", CLUSTER),
     ("GET /v1/devices", CHAT),
     ("GET /v1/edges", STREAMS),
+    ("GET /v1/erasures", CHAT),
+    ("GET /v1/erasures/{user}", CHAT),
     ("GET /v1/figures", CLUSTER),
     ("GET /v1/files/status", CHAT),
     ("GET /v1/files/usage", CHAT),
@@ -94,10 +96,12 @@ const VIEWER: &[(&str, Grants)] = &[
 
 /// Looking at what people have uploaded or reported, and stopping people and content.
 const MODERATOR: &[(&str, Grants)] = &[
+    ("DELETE /v1/accounts/{user}/messages", CHAT),
     ("DELETE /v1/assets/{id}/review", REVIEW_ASSETS),
     ("DELETE /v1/files/{file}", CHAT),
     ("DELETE /v1/groups/{group}", CHAT),
     ("DELETE /v1/groups/{group}/bans/{user}", CHAT),
+    ("DELETE /v1/groups/{group}/members/{user}/messages", CHAT),
     ("DELETE /v1/rooms/{room}/invite-links/{role}", EVERY_ROOM),
     ("DELETE /v1/rooms/{room}/links/{id}", EVERY_ROOM),
     ("DELETE /v1/rooms/{room}/notes/{id}", EVERY_ROOM),
@@ -111,7 +115,9 @@ const MODERATOR: &[(&str, Grants)] = &[
     ("GET /v1/files", CHAT),
     ("GET /v1/files/{file}", CHAT),
     ("GET /v1/groups/{group}/bans", CHAT),
+    ("GET /v1/message-removals", CHAT),
     ("GET /v1/reports", CHAT),
+    ("GET /v1/reports/{id}", CHAT),
     ("GET /v1/streams/{stream}/viewers", STREAMS),
     ("PATCH /v1/accounts/{user}/state", CHAT),
     ("PATCH /v1/rooms/{room}/door", EVERY_ROOM),

@@ -6,6 +6,7 @@ use proto::{
     im::{Body, ClientKey, Content, Message, MessageOptions, Sequence},
     time::LogTime,
 };
+use serde_json::{Value, json};
 
 /// Converts messages. Cheap to clone.
 #[derive(Clone)]
@@ -42,6 +43,13 @@ impl Wire {
             pinned: false,
             thread: None,
             own_reactions: Vec::new(),
+            sender_read: None,
         })
     }
+}
+
+/// A client's key as messages show it.
+pub(crate) fn cmid(key: ClientKey) -> Value {
+    let message = json!(pb::Message { cmid: key.0.to_vec().into(), ..pb::Message::default() });
+    message.get("cmid").cloned().unwrap_or_default()
 }

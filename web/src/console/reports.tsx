@@ -1,6 +1,6 @@
-// The moderators' queue: the messages that users have reported, the oldest first.
+// The moderators' queue: the messages and people that users have reported, the oldest first.
 
-import type { Content } from "@stoa/im/wire";
+import type { Content, Profile } from "@stoa/im/wire";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { PREFIX } from "../core/base";
@@ -17,10 +17,18 @@ interface Report {
   reportedAt: string;
   reason?: "REPORT_REASON_SPAM" | "REPORT_REASON_ABUSE" | "REPORT_REASON_ILLEGAL";
   comment?: string;
-  conversation: string;
+  conversation?: string;
   sender: string;
   content?: Content;
+  edits?: { content?: Content }[];
+  data?: string;
+  gone?: string;
+  profile?: Profile;
+  files?: Record<string, string>;
 }
+
+/** A moderator's decision. */
+type Review = { deleteMessage: boolean } | { removeMessages: "REPORT_REMOVAL_GROUP" | "REPORT_REMOVAL_EVERYWHERE" };
 
 interface Page {
   reports?: Report[];
@@ -32,20 +40,26 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
   const [after, setAfter] = useState("0");
   const [page, reload] = usePolled(() => api.get<Page>(`/v1/reports?after=${after}`), [after], say);
 
-  const review = ({ id }: Report, deleteMessage: boolean) => api.ask("POST", `/v1/reports/${id}/review`, { deleteMessage }).then(reload);
-  const disable = ({ sender }: Report) => api.ask("PATCH", `/v1/accounts/${encodeURIComponent(sender)}/state`, { disabled: true });
-  const actions = (report: Report): JSX.Element => (
-    <>
-      <Action text={t("dismiss")} work={() => review(report, false)} say={say} />
-      <Action text={t("deleteMessage")} question={t("reallyDelete")} work={() => review(report, true)} say={say} />
-      <Action text={t("deleteAndDisable")} question={t("reallyDisable", { user: report.sender })} work={() => disable(report).then(() => review(report, true))} say={say} />
-    </>
-  );
+  const actions = (report: Report): JSX.Element => {
+    const { id, sender: user, conversation } = report;
+    const review = (decision: Review) => api.ask("POST", `/v1/reports/${id}/review`, decision).then(reload);
+    const disable = () => api.ask("PATCH", `/v1/accounts/${encodeURIComponent(user)}/state`, { disabled: true });
+    const isOfMessage = conversation !== undefined;
+    return (
+      <>
+        <Action text={t("dismiss")} work={() => review({ deleteMessage: false })} say={say} />
+        {isOfMessage && <Action text={t("deleteMessage")} question={t("reallyDelete")} work={() => review({ deleteMessage: true })} say={say} />}
+        <Action text={t(isOfMessage ? "deleteAndDisable" : "disable")} question={t("reallyDisable", { user })} work={() => disable().then(() => review({ deleteMessage: isOfMessage }))} say={say} />
+        {conversation?.startsWith("g:") && <Action text={t("removeInGroup")} question={t("reallyRemove", { user })} work={() => review({ removeMessages: "REPORT_REMOVAL_GROUP" })} say={say} />}
+        <Action text={t("removeEverywhere")} question={t("reallyRemove", { user })} work={() => review({ removeMessages: "REPORT_REMOVAL_EVERYWHERE" })} say={say} />
+      </>
+    );
+  };
 
   const columns: Column<Report>[] = [
     timeColumn(t("reportedAt"), ({ reportedAt }) => reportedAt),
-    { title: t("sender"), value: ({ sender, conversation }) => `${sender} ${conversation}`, cell: ({ sender, conversation }) => <>{sender}<div class="note">{conversation}</div></> },
-    { title: t("message"), hint: t("messageHint"), value: ({ content }) => textOf(content), cell: ({ content }) => <Evidence content={content} /> },
+    { title: t("sender"), value: ({ sender, conversation = "" }) => `${sender} ${conversation}`, cell: ({ sender, conversation }) => <>{sender}<div class="note">{conversation}</div></> },
+    { title: t("message"), hint: t("messageHint"), value: wordsOf, cell: (report) => <Evidence report={report} /> },
     { title: t("reporter"), value: ({ reporter }) => reporter },
     { title: t("reason"), value: (report) => `${reasonOf(report)} ${report.comment ?? ""}`, cell: (report) => <>{reasonOf(report)}<Prose text={report.comment} /></> },
     { cell: actions },
@@ -61,12 +75,41 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
   );
 }
 
+function Evidence({ report }: { report: Report }): JSX.Element {
+  const { content, edits = [], data, gone, profile, files = {} } = report;
+  const attached = [content, ...edits.map((edit) => edit.content)].map((form) => fileOf(form)?.id);
+  return (
+    <>
+      {profile && <><div class="note">{t("profile")}</div><Prose text={profileText(profile)} /></>}
+      {gone && <div class="note">{t("goneBefore")}</div>}
+      {content && <Form content={content} />}
+      {data && <Prose text={data} />}
+      {edits.map((edit, number) => <div key={number}><div class="note">{t("earlierForm")}</div><Form content={edit.content} /></div>)}
+      {Object.entries(files).filter(([id]) => !attached.includes(id)).map(([id, url]) => <div key={id}><FileLink url={url} name={t("otherFile")} /></div>)}
+    </>
+  );
+}
+
 /** A file is never shown unasked, and one on another server is no link: its host would learn of the moderator. */
-function Evidence({ content }: { content: Content | undefined }): JSX.Element {
+function Form({ content }: { content: Content | undefined }): JSX.Element {
   const file = fileOf(content);
-  const path = /\/v1\/files\/.*/.exec(file?.url ?? "")?.[0];
-  if (!file?.id || path === undefined) return <Prose text={textOf(content)} />;
-  return <a href={PREFIX + path} target="_blank" rel="noopener noreferrer" dir="auto">{file.name || file.id}</a>;
+  return file?.id ? <FileLink url={file.url ?? ""} name={file.name || file.id} /> : <Prose text={textOf(content)} />;
+}
+
+function FileLink({ url, name }: { url: string; name: string }): JSX.Element {
+  const path = /\/v1\/files\/.*/.exec(url)?.[0];
+  if (path === undefined) return <Prose text={name} />;
+  return <a href={PREFIX + path} target="_blank" rel="noopener noreferrer" dir="auto">{name}</a>;
+}
+
+/** What the table sorts and filters by. */
+function wordsOf({ content, edits = [], profile }: Report): string {
+  if (profile) return profileText(profile);
+  return [content, ...edits.map((edit) => edit.content)].map(textOf).join(" ");
+}
+
+function profileText({ name, about, custom = {} }: Profile): string {
+  return [name, about, ...Object.values(custom).map(({ value }) => value)].filter(Boolean).join(" · ");
 }
 
 function reasonOf({ reason }: Report): string {
@@ -79,5 +122,5 @@ function fileOf(content: Content | undefined): { id?: string; url?: string; name
 
 function textOf(content: Content | undefined): string {
   const file = fileOf(content);
-  return content?.text?.text ?? (file?.id ? file.name : file?.url) ?? JSON.stringify(content);
+  return content?.text?.text ?? (file?.id ? file.name : file?.url) ?? JSON.stringify(content) ?? "";
 }

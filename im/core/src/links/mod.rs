@@ -6,7 +6,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::{fmt, sync::Arc};
+use std::{fmt, sync::Arc, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -18,6 +18,7 @@ use super::wire::pb::{self, content::Kind, server_frame::Body};
 
 const PREFIX: &str = "/v1/files/";
 const PURPOSE: &str = "file link";
+const REPORT_PURPOSE: &str = "reported file";
 const DAY_S: u64 = 86_400;
 /// All but the unreserved characters of RFC 3986 section 2.3.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -28,19 +29,40 @@ pub struct Links {
     secrets: Reloadable<Secrets>,
     now: Arc<dyn Fn() -> LogTime + Send + Sync>,
     path_prefix: Arc<dyn Fn() -> Arc<str> + Send + Sync>,
+    is_for_reports: bool,
 }
 
 impl Links {
     /// Links under these secrets and this clock.
     pub fn new(secrets: Secrets, now: impl Fn() -> LogTime + Send + Sync + 'static) -> Self {
         let path_prefix = Arc::new(Arc::<str>::default);
-        Self { secrets: Reloadable::new(secrets), now: Arc::new(now), path_prefix }
+        Self {
+            secrets: Reloadable::new(secrets),
+            now: Arc::new(now),
+            path_prefix,
+            is_for_reports: false,
+        }
     }
 
     /// Has links begin with the path under which the node is served. It is not signed.
     #[must_use]
     pub fn under(self, path_prefix: impl Fn() -> Arc<str> + Send + Sync + 'static) -> Self {
         Self { path_prefix: Arc::new(path_prefix), ..self }
+    }
+
+    /// Makes the links of reports, which also open a file that is withheld from everybody else.
+    #[must_use]
+    pub fn for_reports(&self) -> Self {
+        Self { is_for_reports: true, ..self.clone() }
+    }
+
+    /// Whether a link was made [for a report](Self::for_reports). [`Self::verify`] it too.
+    #[must_use]
+    pub fn is_of_report(&self, link: &str) -> bool {
+        Link::parse(link).is_some_and(|link| {
+            let mac = URL_SAFE_NO_PAD.decode(link.name).unwrap_or_default();
+            self.secrets.get().verify(REPORT_PURPOSE, &[&link.address.file.0], &mac)
+        })
     }
 
     /// Replaces the secrets, for all clones.
@@ -51,9 +73,26 @@ impl Links {
     /// A link that lasts 24 to 48 hours. `name` is for people and for programs that save it.
     #[must_use]
     pub fn sign(&self, address: Address, name: &str) -> String {
-        let until = (((self.now)().as_secs() / DAY_S + 2) * DAY_S).to_string();
-        let (file, variant, name) =
-            (address.file.to_string(), address.variant.name(), segment(name));
+        self.sign_until(address, name, ((self.now)().as_secs() / DAY_S + 2) * DAY_S)
+    }
+
+    /// A link that lasts for a time from now.
+    #[must_use]
+    pub fn sign_for(&self, address: Address, name: &str, time: Duration) -> String {
+        self.sign_until(address, name, ((self.now)() + time).as_secs())
+    }
+
+    fn sign_until(&self, address: Address, name: &str, until_s: u64) -> String {
+        let until = until_s.to_string();
+        let file = address.file.to_string();
+        let variant = address.variant.name();
+        // A sender chooses the names in messages, but cannot make this one.
+        let name = if self.is_for_reports {
+            URL_SAFE_NO_PAD
+                .encode(self.secrets.get().current.mac(REPORT_PURPOSE, &[&address.file.0]))
+        } else {
+            segment(name)
+        };
         let signed = [&file, variant, &name, &until].map(str::as_bytes);
         let sig = URL_SAFE_NO_PAD.encode(self.secrets.get().current.mac(PURPOSE, &signed));
         let variant = match address.variant {
@@ -115,6 +154,9 @@ impl Links {
                 page.profiles.iter_mut().for_each(|one| self.add_to_avatar(&mut one.avatar));
             }
             Body::Group(group) => self.add_to_avatar(&mut group.avatar),
+            Body::Groups(list) => {
+                list.groups.iter_mut().for_each(|group| self.add_to_avatar(&mut group.avatar));
+            }
             _ => {}
         }
         body

@@ -94,7 +94,7 @@ async fn lookup(
     // Ids come from messages, where anybody can write one that is malformed. It names no file.
     let ids: Vec<FileId> = ids.iter().filter_map(|id| id.parse().ok()).collect();
     let found: Vec<File> =
-        read(&api, |rows| ids.into_iter().filter_map(|id| files::get(rows, id)).collect()).await?;
+        read(&api, |rows| ids.into_iter().filter_map(|id| available(rows, id)).collect()).await?;
 
     let mut files = Vec::with_capacity(found.len());
     for file in &found {
@@ -145,11 +145,15 @@ async fn list(
     let limit = given(&query, "limit").map(str::parse).transpose();
     let limit = limit.map_err(|_| Error::field("limit", "is not a number"))?;
     let limit = limit.filter(|limit| *limit > 0).unwrap_or(PAGE_MAX).min(PAGE_MAX);
-    let mut page =
-        read(&api, move |rows| files::list(rows, owner.as_ref(), after, limit + 1)).await?;
-    let has_more = page.len() > limit;
-    page.truncate(limit);
-    let last = page.last().filter(|_| has_more);
+    let found = read(&api, move |rows| {
+        let mut page = files::list(rows, owner.as_ref(), after, limit + 1);
+        let has_more = page.len() > limit;
+        page.truncate(limit);
+        let last = page.last().filter(|_| has_more).map(Position::of);
+        page.retain(|file| !files::is_withheld(rows, file.id));
+        (page, last)
+    });
+    let (page, last) = found.await?;
     let next = last.map(|last| format!("{}-{}", last.created_at.0, last.id)).unwrap_or_default();
 
     let mut files = Vec::with_capacity(page.len());
@@ -222,7 +226,12 @@ async fn read<T: Send + 'static>(
 
 async fn existing(api: &Api, id: &str) -> Result<File, Error> {
     let id = file_id(id)?;
-    read(api, move |rows| files::get(rows, id)).await?.ok_or_else(|| ErrorCode::FileNotFound.into())
+    read(api, move |rows| available(rows, id)).await?.ok_or_else(|| ErrorCode::FileNotFound.into())
+}
+
+/// A file, unless it is only kept for a report.
+fn available(rows: &dyn View, id: FileId) -> Option<File> {
+    files::get(rows, id).filter(|_| !files::is_withheld(rows, id))
 }
 
 /// Whose files a request is about; `None`: everybody's.

@@ -13,7 +13,10 @@ use platform_http::{
     rest::{Endpoints, Operation},
 };
 use proto::error::ErrorCode;
-use state_machine::files::{File, Stage, Variant};
+use state_machine::{
+    files::{self, File, Stage, Variant},
+    objects,
+};
 use storage_formats::MediaType;
 use storage_io::RangeRequest;
 use storage_store::FilesRequest;
@@ -56,7 +59,16 @@ async fn download(
     let file = api.find(address.file, |file| file.stored().is_some()).await?;
     let file = file.ok_or(ErrorCode::FileNotFound)?;
     let source = source(&api, &file, address.variant, &uri).await.ok_or(ErrorCode::FileNotFound)?;
-    if api.is_lost(file.id).await? {
+    let id = file.id;
+    let standing = api
+        .context
+        .log
+        .read(move |rows| (files::is_withheld(rows, id), objects::is_lost(rows, &id.to_string())));
+    let (is_withheld, is_lost) = standing.await?;
+    if is_withheld && !api.context.chat.links.is_of_report(link) {
+        return Err(ErrorCode::FileNotFound.into());
+    }
+    if is_lost {
         return Err(ErrorCode::FileLost.into());
     }
 

@@ -1,7 +1,8 @@
-//! Reports of messages: users add them, and moderators work through the queue.
+//! Reports of messages and users: users add them, and moderators work through the queue.
 
 use axum::{Extension, Json, extract::State};
 use im_core::{
+    links::Links,
     requests::{self, output},
     wire::pb,
 };
@@ -9,11 +10,20 @@ use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
+use prost::Message as _;
 use proto::{
     error::ErrorCode,
-    im::{Sequence, limit::PAGE_MAX},
+    im::{
+        Body, Content, Sequence, UserId,
+        limit::PAGE_MAX,
+        message::{Edit, RemovalReason},
+    },
+    store::View,
 };
-use state_machine::reports::{self, Command, Complaint, Reason, Report, Reports};
+use state_machine::{
+    files::Address,
+    reports::{self, Command, Complaint, Reason, Report, Reports, Scope, Subject, UserComplaint},
+};
 
 use super::{
     ChatRestRequest, Decision,
@@ -21,11 +31,14 @@ use super::{
 };
 use crate::Chat;
 
+/// A page ends early once its reports have this many bytes, since one may have 51 forms.
+const PAGE_BYTES_MAX: usize = 2 << 20;
+
 const REPORT: Operation = for_user(
     ("POST", "/v1/reports"),
     Some("MessageReportSpec"),
     "Done",
-    "Reports another user's message to the moderators.",
+    "Reports another user, or their message, to the moderators.",
 );
 const LIST: Operation = Operation {
     query: &["after"],
@@ -36,15 +49,22 @@ const LIST: Operation = Operation {
         "Lists the reports that wait, the oldest first. Needs imAdmin.",
     )
 };
+const GET: Operation = Operation::new(
+    ("GET", "/v1/reports/{id}"),
+    None,
+    "MessageReport",
+    "Returns a report that waits. Needs imAdmin.",
+);
 const REVIEW: Operation = Operation::new(
     ("POST", "/v1/reports/{id}/review"),
     Some("MessageReportReview"),
     "Done",
-    "Closes a report, and deletes its message if asked to. Needs imAdmin.",
+    "Closes a report, and deletes its message or all of the user's if asked to. Needs imAdmin.",
 );
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    Endpoints::default().route(REPORT, report).route(LIST, list).route(REVIEW, review)
+    let endpoints = Endpoints::default().route(REPORT, report).route(LIST, list);
+    endpoints.route(GET, get).route(REVIEW, review)
 }
 
 async fn report(
@@ -52,26 +72,35 @@ async fn report(
     request: ChatRestRequest,
 ) -> Result<Json<pb::Done>, Error> {
     let spec: pb::MessageReportSpec = request.body()?;
-    let reason = match pb::ReportReason::try_from(spec.reason) {
+    let command = read_complaint(acting_user(&request.caller)?, spec)?;
+
+    let submitted = chat.shared.submit::<Reports>(&command).await;
+    if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
+        metrics::counter!("stoa_im_reports_refused_total").increment(1);
+    }
+    submitted.map(|()| Json(pb::Done {}))
+}
+
+fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Command, Error> {
+    let pb::MessageReportSpec { conversation, seq, reason, comment, user } = spec;
+    let reason = match pb::ReportReason::try_from(reason) {
         Ok(pb::ReportReason::Other) => Reason::Other,
         Ok(pb::ReportReason::Spam) => Reason::Spam,
         Ok(pb::ReportReason::Abuse) => Reason::Abuse,
         Ok(pb::ReportReason::Illegal) => Reason::Illegal,
         Err(_) => return Err(Error::field("reason", "this is not known")),
     };
-    let complaint = Complaint {
-        reporter: acting_user(&request.caller)?,
-        conversation: requests::conversation(&spec.conversation)?,
-        seq: Sequence(spec.seq),
-        reason,
-        comment: spec.comment,
-    };
-
-    let submitted = chat.shared.submit::<Reports>(&Command::Report(complaint)).await;
-    if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
-        metrics::counter!("stoa_im_reports_refused_total").increment(1);
+    if user.is_empty() {
+        let conversation = requests::conversation(&conversation)?;
+        let seq = Sequence(seq);
+        return Ok(Command::Report(Complaint { reporter, conversation, seq, reason, comment }));
     }
-    submitted.map(|()| Json(pb::Done {}))
+
+    if !conversation.is_empty() || seq != 0 {
+        return Err(Error::field("user", "a report names a user or a message, not both"));
+    }
+    let accused = requests::id("user", &user)?;
+    Ok(Command::ReportUser(UserComplaint { reporter, accused, reason, comment }))
 }
 
 async fn list(
@@ -81,16 +110,39 @@ async fn list(
     request.caller.backend_only()?;
     let after =
         request.query(LIST.query)?.get("after").map_or(Ok(0), |id| parse_id("after", id))?;
-    let (mut page, waiting) =
-        read(&chat, move |rows| (reports::page(rows, after, PAGE_MAX + 1), reports::waiting(rows)))
-            .await?;
+    let links = chat.links.for_reports();
+    read(&chat, move |rows| read_page(rows, &links, after)).await.map(Json)
+}
 
-    let has_more = page.len() > PAGE_MAX;
-    page.truncate(PAGE_MAX);
-    let next =
-        page.last().filter(|_| has_more).map_or_else(String::new, |last| last.id.to_string());
-    let reports = page.into_iter().map(|report| to_wire(&chat, report)).collect();
-    Ok(Json(pb::MessageReports { reports, next, waiting }))
+fn read_page(rows: &dyn View, links: &Links, after: u64) -> pb::MessageReports {
+    let mut page = pb::MessageReports { waiting: reports::waiting(rows), ..Default::default() };
+    let mut bytes = 0;
+    for report in reports::page(rows, after, PAGE_MAX + 1) {
+        let is_full = page.reports.len() == PAGE_MAX || bytes >= PAGE_BYTES_MAX;
+        if let Some(last) = page.reports.last().filter(|_| is_full) {
+            page.next = last.id.to_string();
+            break;
+        }
+
+        let report = to_wire(rows, links, report);
+        bytes += report.encoded_len();
+        page.reports.push(report);
+    }
+    page
+}
+
+async fn get(
+    State(chat): State<Chat>,
+    PathParameters(id): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::MessageReport>, Error> {
+    request.caller.backend_only()?;
+    let id = parse_id("id", &id)?;
+    let links = chat.links.for_reports();
+    let report = read(&chat, move |rows| {
+        reports::existing(rows, id).map(|report| to_wire(rows, &links, report))
+    });
+    Ok(Json(report.await??))
 }
 
 async fn review(
@@ -99,41 +151,94 @@ async fn review(
     request: ChatRestRequest,
 ) -> Result<(Extension<Decision>, Json<pb::Done>), Error> {
     request.caller.backend_only()?;
-    let pb::MessageReportReview { delete_message } = request.body()?;
-    let missing = || Error::field("deleteMessage", "this is missing");
-    let deletes_message = delete_message.ok_or_else(missing)?;
+    let pb::MessageReportReview { delete_message, remove_messages } = request.body()?;
+    let scope = match pb::ReportRemoval::try_from(remove_messages) {
+        Ok(pb::ReportRemoval::None) => None,
+        Ok(pb::ReportRemoval::Group) => Some((Scope::Group, "group")),
+        Ok(pb::ReportRemoval::Everywhere) => Some((Scope::Everywhere, "everywhere")),
+        Err(_) => return Err(Error::field("removeMessages", "this is not known")),
+    };
 
-    let command = Command::Review { id: parse_id("id", &id)?, deletes_message };
+    let (command, decision) = match (scope, delete_message) {
+        (None, None) => return Err(Error::field("deleteMessage", "this is missing")),
+        (Some(_), Some(false)) => {
+            return Err(Error::field("deleteMessage", "removeMessages deletes this one too"));
+        }
+        (None, Some(deletes_message)) => (
+            Command::Review { id: parse_id("id", &id)?, deletes_message },
+            ("deleteMessage", deletes_message.to_string()),
+        ),
+        (Some((scope, name)), _) => (
+            Command::RemoveMessages { id: parse_id("id", &id)?, scope },
+            ("removeMessages", name.to_owned()),
+        ),
+    };
     chat.shared.submit::<Reports>(&command).await?;
-
-    let decision = Decision(vec![("deleteMessage", deletes_message.to_string())]);
-    Ok((Extension(decision), Json(pb::Done {})))
+    Ok((Extension(Decision(vec![decision])), Json(pb::Done {})))
 }
 
 fn parse_id(field: &str, text: &str) -> Result<u64, Error> {
     text.parse().map_err(|_| Error::field(field, "this is not the id of a report"))
 }
 
-fn to_wire(chat: &Chat, report: Report) -> pb::MessageReport {
-    let Report { id, complaint, reported_at, sender, sent_at, content } = report;
-    let mut content = output::content(&content);
-    chat.links.add_to_content(&mut content);
-    let reason = match complaint.reason {
+fn to_wire(rows: &dyn View, links: &Links, report: Report) -> pb::MessageReport {
+    let Report { id, reporter, reason, comment, reported_at, accused, subject, files } = report;
+    let reason = match reason {
         Reason::Other => pb::ReportReason::Other,
         Reason::Spam => pb::ReportReason::Spam,
         Reason::Abuse => pb::ReportReason::Abuse,
         Reason::Illegal => pb::ReportReason::Illegal,
     };
+    let files = files.into_iter().map(|id| (id.to_string(), links.sign(Address::original(id), "")));
+
     pb::MessageReport {
         id,
-        reporter: complaint.reporter.to_string(),
+        reporter: reporter.to_string(),
         reported_at: reported_at.0,
         reason: reason.into(),
-        comment: complaint.comment,
-        conversation: complaint.conversation.to_string(),
-        seq: complaint.seq.0,
-        sender: sender.to_string(),
-        sent_at: sent_at.0,
-        content: Some(content),
+        comment,
+        sender: accused.to_string(),
+        files: files.collect(),
+        ..subject_to_wire(rows, links, &accused, subject)
+    }
+}
+
+/// The fields that show what was reported.
+fn subject_to_wire(
+    rows: &dyn View,
+    links: &Links,
+    accused: &UserId,
+    subject: Subject,
+) -> pb::MessageReport {
+    let message = match subject {
+        Subject::Message(message) => message,
+        Subject::Profile(profile) => {
+            let mut profile = output::profile_of(accused, &profile);
+            links.add_to_avatar(&mut profile.avatar);
+            return pb::MessageReport { profile: Some(profile), ..Default::default() };
+        }
+    };
+
+    let linked = |content: &Content| {
+        let mut content = output::content(content);
+        links.add_to_content(&mut content);
+        Some(content)
+    };
+    let (content, gone) = match &message.body {
+        Body::Content(content) => (linked(content), pb::GoneHow::Unspecified),
+        Body::Gone { how: RemovalReason::Recalled, .. } => (None, pb::GoneHow::Recalled),
+        Body::Gone { how: RemovalReason::Deleted, .. } => (None, pb::GoneHow::Deleted),
+        Body::Gone { how: RemovalReason::Expired, .. } => (None, pb::GoneHow::Expired),
+    };
+    let edit = |edit: &Edit| pb::EditInfo { content: linked(&edit.content), until: edit.until.0 };
+    pb::MessageReport {
+        conversation: message.conversation.to_string(),
+        seq: message.seq.0,
+        sent_at: message.sent_at.0,
+        content,
+        gone: gone.into(),
+        edits: reports::earlier_forms(rows, &message).iter().map(edit).collect(),
+        data: message.data,
+        ..Default::default()
     }
 }

@@ -10,7 +10,7 @@ use state_machine::callbacks::{self, Ack, Entry, Front, SubscriptionId};
 
 use crate::{
     client::{Request, fields_of},
-    wire::Wire,
+    wire::{self, Wire},
 };
 
 /// A request has no more events than fit into this, but at least one. Express takes 100 KiB.
@@ -59,6 +59,11 @@ impl Reader<'_> {
         let Entry { number, previous, at, payload, .. } = entry;
         let event_id = |number: u64| format!("EV_{:x}_{number}", self.id.0);
         let mut fields = fields_of(serde_json::from_str(&payload.fields).unwrap_or_default());
+        if let Some(cmid) = fields.get_mut("cmid") {
+            // The outbox has its bytes as numbers.
+            let key = serde_json::from_value(cmid.take()).ok();
+            *cmid = key.map_or(Value::Null, wire::cmid);
+        }
         let message = payload.message.as_ref();
         fields.extend(fields_of(json!({
             "id": event_id(*number),

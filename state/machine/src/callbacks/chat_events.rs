@@ -32,6 +32,7 @@ const fn is_import(action: &Action) -> bool {
             | Action::ImportFriends { .. }
             | Action::ImportGroups { .. }
             | Action::ImportMessages { .. }
+            | Action::ImportHistory { .. }
             | Action::Group { action: GroupAction::Import { .. }, .. }
     )
 }
@@ -78,6 +79,14 @@ impl<'a> Reporter<'a, '_> {
             Event::Changed { user, entity, .. } if Some(user) == self.user() => {
                 self.relation(entity);
             }
+            Event::ScheduleFailed { user, key, conversation, reject } => {
+                let fields = json!({
+                    "user": user,
+                    "cmid": key,
+                    "error": reject.code().name(),
+                });
+                self.add(Kind::ScheduledMessageFailed, conversation, None, fields);
+            }
             Event::SessionEnded { user, device, reason, .. } => {
                 let fields = || json!({ "device": device, "reason": reason_name(*reason) });
                 report(self.tx, Kind::LoggedOut, Some(user), fields);
@@ -87,9 +96,15 @@ impl<'a> Reporter<'a, '_> {
     }
 
     fn revised(&mut self, conversation: &ConversationId, message: &Message) {
-        let Action::Message { action, .. } = self.action() else { return };
+        let Action::Message { action, seq, .. } = self.action() else { return };
+        // Deleting a reply revises its root too.
+        if message.seq != *seq {
+            return;
+        }
         let (kind, fields) = match action {
-            MessageAction::Edit { .. } => (Kind::MessageEdited, json!({})),
+            MessageAction::Edit { .. } | MessageAction::EditWithOptions { .. } => {
+                (Kind::MessageEdited, json!({}))
+            }
             MessageAction::Withdraw { how: RemovalReason::Recalled } => {
                 (Kind::MessageRecalled, json!({}))
             }
@@ -112,11 +127,16 @@ impl<'a> Reporter<'a, '_> {
     }
 
     fn group_created(&mut self) {
-        if let Action::Group { group, action: GroupAction::Create(new) } = self.action()
-            && !self.change.events.is_empty()
-        {
-            self.add_to_group(Kind::GroupCreated, group, json!({ "name": new.info.name }));
-        }
+        let Action::Group { group, action } = self.action() else { return };
+        let fields = match action {
+            _ if self.change.events.is_empty() => return,
+            GroupAction::Create(new) => json!({ "name": new.info.name }),
+            GroupAction::CreateChannel(new) => {
+                json!({ "name": new.info.name, "community": new.community })
+            }
+            _ => return,
+        };
+        self.add_to_group(Kind::GroupCreated, group, fields);
     }
 
     fn group_changed(

@@ -1,5 +1,6 @@
 //! The kinds of events.
 
+use proto::level::Level;
 use serde::{Deserialize, Serialize};
 
 macro_rules! kinds {
@@ -59,9 +60,23 @@ kinds! {
     FileDeleted "file_deleted" "A file was deleted.";
     PushFailed "push_failed" "A push failed for good.";
     SmsReport "sms_report" "An SMS reached its final state.";
+    ReportCreated "report_created" "A message or a user was reported.";
+    ReportClosed "report_closed" "The report was reviewed, expired or went with an erasure.";
+    ScheduledMessageFailed "scheduled_message_failed" "A scheduled message was refused.";
+    EnvelopeClaimed "envelope_claimed" "Somebody got a share of a red envelope.";
+    EnvelopeEnded "envelope_ended" "It is empty, or has expired.";
+    AccountErased "account_erased" "No API shows a person's data any more.";
+    AccountPurged "account_purged" "No node's disk has it any more.";
+    MessagesRemoved "messages_removed" "All that a user had written was removed.";
 }
 
 impl Kind {
+    /// The feature level below which no subscription may name it: older nodes could not read that.
+    #[must_use]
+    pub fn level(self) -> Level {
+        if self <= Self::SmsReport { Level::NOTIFY } else { Level::RELEASE_0_4 }
+    }
+
     /// Whether a subscription that names no kinds has it. The others are as frequent as messages.
     #[must_use]
     pub const fn is_default(self) -> bool {

@@ -6,9 +6,12 @@
 //!
 //! Codemap: `address` how messages name files; `model` rows and commands; `rows` tables and
 //! queries; `references` the messages that hold files; `profiles` the avatars that do; `scan`
-//! finds ids in an application's data.
+//! finds ids in an application's data; `evidence` the files of reports; `archives` those of
+//! exports.
 
 mod address;
+pub(crate) mod archives;
+pub(crate) mod evidence;
 mod model;
 mod profiles;
 mod references;
@@ -20,6 +23,7 @@ mod tests;
 
 use alloc::{
     boxed::Box,
+    collections::BTreeSet,
     format,
     string::{String, ToString as _},
     vec,
@@ -30,6 +34,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
+    im::UserId,
     level::Level,
 };
 use serde_json::json;
@@ -38,6 +43,7 @@ pub(crate) use self::rows::FILES;
 use self::rows::{EXPIRIES, TOMBSTONES, TRASH};
 pub use self::{
     address::{Address, FileId, FileIdInvalid, Thumbnail, Variant},
+    evidence::is_withheld,
     model::{
         Command, Event, File, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone, Upload,
         Usage,
@@ -48,7 +54,7 @@ use crate::{
     Domain, Tick, Transaction,
     callbacks::{self, Kind},
     chat::ChatChange,
-    losses,
+    erasures, losses,
 };
 
 /// Most files of one account, whatever their size.
@@ -88,7 +94,7 @@ impl Domain for Files {
             Command::Copied { file, to, lost } => record_copy(tx, file, to, &lost)?,
             Command::Delete { file } => {
                 let file = existing(tx, file)?;
-                delete(tx, &file, Tombstone::Deleted);
+                evidence::discard(tx, &file);
                 file
             }
             Command::Purged { files } => {
@@ -111,6 +117,14 @@ impl Domain for Files {
             // After `references`: a message that was just sent holds its files already.
             scheduled::follow(tx, change);
         }
+    }
+
+    /// Their files go whoever holds them.
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, _: &[u8]) -> Option<Vec<u8>> {
+        let mut owned = people.iter().map(|user| list(tx, Some(user), None, EXPIRE_MAX));
+        let files = owned.find(|files| !files.is_empty())?;
+        files.iter().for_each(|file| delete(tx, file, Tombstone::Deleted));
+        Some(Vec::new())
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
@@ -252,16 +266,30 @@ pub(crate) fn set_nodes(tx: &mut Transaction<'_>, id: FileId, nodes: Vec<NodeId>
 
 /// Messages that hold the file keep their rows, which then name nothing.
 fn delete(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
+    report(tx, Kind::FileDeleted, file);
+    destroy(tx, file, tombstone);
+}
+
+/// As [`delete`], without telling back ends.
+fn destroy(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
     rows::remove(tx, file);
     losses::forget(tx, &file.id.to_string());
-    report(tx, Kind::FileDeleted, file);
     if file.uses_bucket {
         TRASH.put(tx, &file.id.0, &file.id);
     }
-    let until = tx.at + TOMBSTONE_FOR;
     TOMBSTONES.put(tx, &file.id.0, &tombstone);
-    EXPIRIES.put(tx, &rows::expiry_key(until, file.id), &(until, file.id));
+    // Otherwise it stays for good, so that a node deletes its copy however long it was away.
+    if !is_of_erased(tx, file) {
+        let until = tx.at + TOMBSTONE_FOR;
+        EXPIRIES.put(tx, &rows::expiry_key(until, file.id), &(until, file.id));
+    }
     tx.emit::<Files>(vec![Event::Gone(file.id, tombstone)]);
+}
+
+/// Whether a file's owner is erased, or is being erased.
+fn is_of_erased(tx: &Transaction<'_>, file: &File) -> bool {
+    let owner = file.owner.as_ref().filter(|_| tx.level >= Level::RELEASE_0_4);
+    owner.is_some_and(|owner| erasures::of_user(tx, owner).is_some())
 }
 
 /// Tells back ends about a file, but not about an upload that never became one.
@@ -279,7 +307,7 @@ fn expire(tx: &mut Transaction<'_>) {
     let now = tx.at;
     for (at, id) in EXPIRIES.list(tx, &[], EXPIRE_MAX).into_iter().filter(|(at, _)| *at <= now) {
         match get(tx, id) {
-            Some(file) if file.stored().is_some() => delete(tx, &file, Tombstone::Deleted),
+            Some(file) if file.stored().is_some() => evidence::discard(tx, &file),
             Some(upload) => delete(tx, &upload, Tombstone::UploadExpired),
             None => {
                 TOMBSTONES.remove(tx, &id.0);

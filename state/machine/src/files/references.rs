@@ -8,15 +8,18 @@ use alloc::{collections::BTreeSet, string::ToString as _, vec::Vec};
 use proto::{
     im::{
         Action, Answer, Body, Content, ConversationId, Event, Message, MessageOptions, Query,
-        QueryKind, Reply, Sequence, UserId, account::AccountState, command::ImportedMessage,
+        QueryKind, Reply, Sequence, UserId,
+        account::AccountState,
+        command::{HistoryRow, ImportedMessage},
         event::ImportResult,
+        message::RemovalReason,
     },
     level::Level,
     store::View,
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Address, FileId, Files, Thumbnail, rows, scan};
+use super::{Address, FileId, Files, Thumbnail, evidence, rows, scan};
 use crate::{Table, Transaction, chat::ChatChange, key};
 
 /// Files that one message holds in all its forms: more than the ids that fit into any one form.
@@ -91,10 +94,14 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
             _ => {}
         }
     }
-    if let (Action::ImportMessages { conversation, messages }, Reply::Imported(results)) =
-        (&change.command.action, change.reply)
-    {
-        on_import(tx, conversation, messages, results);
+    match (&change.command.action, change.reply) {
+        (Action::ImportMessages { conversation, messages }, Reply::Imported(results)) => {
+            on_import(tx, conversation, messages, results);
+        }
+        (Action::ImportHistory { conversation, rows }, Reply::Imported(results)) => {
+            on_history_import(tx, conversation, rows, results);
+        }
+        _ => {}
     }
 }
 
@@ -129,10 +136,23 @@ fn on_message(tx: &mut Transaction<'_>, conversation: &ConversationId, message: 
             let named = named_by(tx.level, content, &message.options);
             hold(tx, conversation, message.seq, sender, named);
         }
-        Body::Gone { .. } => {
-            if let Some(hold) = HOLDS.get(tx, &hold_key(conversation, message.seq)) {
-                release(tx, &hold);
+        Body::Gone { how, by, .. } => {
+            let Some(hold) = HOLDS.get(tx, &hold_key(conversation, message.seq)) else { return };
+            release(tx, &hold);
+
+            let is_moderated = *how != RemovalReason::Expired && by.as_ref() != Some(sender);
+            if is_moderated && tx.level >= Level::RELEASE_0_4 {
+                delete_unheld(tx, &hold.files);
             }
+        }
+    }
+}
+
+/// Deletes files that a moderator removed. Else they could be fetched and sent again for a day.
+fn delete_unheld(tx: &mut Transaction<'_>, files: &[FileId]) {
+    for id in files {
+        if let Some(file) = rows::get(tx, *id).filter(|file| file.references == 0) {
+            evidence::discard(tx, &file);
         }
     }
 }
@@ -148,6 +168,25 @@ fn on_import(
         if let ImportResult::Placed { seq, known: false } = result {
             let named = named_by(tx.level, &message.content, &message.options);
             hold(tx, conversation, *seq, &message.sender, named);
+        }
+    }
+}
+
+fn on_history_import(
+    tx: &mut Transaction<'_>,
+    conversation: &ConversationId,
+    rows: &[HistoryRow],
+    results: &[ImportResult],
+) {
+    for (row, result) in rows.iter().zip(results) {
+        if let HistoryRow::Message(message, extras) = row
+            && let ImportResult::Placed { seq, known: false } = result
+        {
+            let earlier = extras.earlier_forms.iter().map(|form| &form.content);
+            for content in [&message.content].into_iter().chain(earlier) {
+                let named = named_by(tx.level, content, &message.options);
+                hold(tx, conversation, *seq, &message.sender, named);
+            }
         }
     }
 }
@@ -234,7 +273,7 @@ pub(super) fn named_by(level: Level, content: &Content, options: &MessageOptions
 }
 
 /// The uploaded file of a content, and that of its thumbnail.
-fn named_in(content: &Content) -> [Option<FileId>; 2] {
+pub(super) fn named_in(content: &Content) -> [Option<FileId>; 2] {
     let (file, thumbnail) = match content {
         Content::Image { file, preview } | Content::Video { file, preview, .. } => {
             (file, Thumbnail::parse(&preview.thumbnail).map(|thumbnail| thumbnail.address))

@@ -1,119 +1,57 @@
-//! Reports of messages: the moderators' queue. A report keeps a copy of the message, so that its
-//! sender cannot edit or recall the evidence, and lasts until a moderator reviews it.
+//! Reports of messages and of users: the moderators' queue. A report keeps a copy of what was
+//! reported, with its earlier forms and its files, so that its author has no say over the evidence.
+//! It lasts until a moderator reviews it, and yields only to its age and to an erasure.
+//!
+//! Codemap: `model` rows and commands; `rows` the queue; `filing` new reports; `forms` earlier
+//! forms of messages; this file how reports end. `files::evidence` holds their files.
 
+mod filing;
+mod forms;
+mod model;
+mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{
-    format,
-    string::{String, ToString as _},
-    vec,
-    vec::Vec,
-};
+use alloc::{collections::BTreeSet, format, string::ToString as _, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{
-        self, Actor, Answer, Body, Content, ConversationId, Query, QueryKind, Reject, Sequence,
-        UserId, command::MessageAction, message::RemovalReason,
-    },
+    im::{self, Actor, UserId, command::MessageAction, message::RemovalReason},
     level::Level,
     store::View,
-    time::LogTime,
 };
-use serde::{Deserialize, Serialize};
+use serde_json::json;
+use state_chat::ChatRows;
 
-use crate::{Domain, Table, Tick, Transaction, chat::Chat, key};
+pub use self::{
+    forms::earlier_forms,
+    model::{Command, Complaint, Reason, Report, ReportedMessage, Scope, Subject, UserComplaint},
+    rows::{page, waiting},
+};
+use crate::{
+    Domain, Tick, Transaction,
+    callbacks::{self, Kind},
+    chat::Chat,
+    erasures::{self, Erasures},
+    files::evidence,
+};
 
 /// Most reports that wait.
 pub const REPORTS_MAX: u32 = 10_000;
-/// Most reports of one user that wait.
+/// Most reports by one user that wait.
 pub const REPORTS_PER_USER_MAX: usize = 20;
-/// Most reports of one message that wait. Further ones would tell the moderators nothing new.
-pub const REPORTS_PER_MESSAGE_MAX: usize = 100;
+/// Most reports of one message or user that wait. Further ones would tell the moderators nothing
+/// new, unless the message was edited since.
+pub const REPORTS_PER_SUBJECT_MAX: usize = 100;
 /// The longest comment.
 pub const COMMENT_BYTES_MAX: usize = 1_024;
 /// How long a report waits for its review.
 pub const KEPT_FOR: Duration = Duration::from_hours(24 * 90);
-/// Most reports that one command expires.
+/// Most reports that one command expires, or looks at for an erasure.
 const EXPIRED_MAX: usize = 100;
-
-/// By id.
-const REPORTS: Table<Report> = Table::of::<Reports>(0);
-/// Ids, by conversation, message and reporter.
-const OF_MESSAGE: Table<u64> = Table::of::<Reports>(1);
-/// Ids, by reporter and id.
-const OF_REPORTER: Table<u64> = Table::of::<Reports>(2);
-/// One row.
-const COUNTS: Table<Counts> = Table::of::<Reports>(3);
-
-/// A user's report of a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Report {
-    /// Ascending from 1.
-    pub id: u64,
-    /// What the user said.
-    pub complaint: Complaint,
-    /// When.
-    pub reported_at: LogTime,
-    /// Who sent the message.
-    pub sender: UserId,
-    /// When it was sent.
-    pub sent_at: LogTime,
-    /// What it held when it was reported.
-    pub content: Content,
-}
-
-/// What a user says about a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Complaint {
-    /// The user.
-    pub reporter: UserId,
-    /// The message's conversation.
-    pub conversation: ConversationId,
-    /// The message.
-    pub seq: Sequence,
-    /// What is wrong with it.
-    pub reason: Reason,
-    /// The user's own words; may be empty.
-    pub comment: String,
-}
-
-/// Why a message is reported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Reason {
-    /// None of the others.
-    Other,
-    /// Advertising or fraud.
-    Spam,
-    /// Insults, threats or harassment.
-    Abuse,
-    /// Content that is against the law.
-    Illegal,
-}
-
-/// A change of the queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
-    /// Adds a report. The same user's report of the same content again changes nothing.
-    Report(Complaint),
-    /// Closes a report.
-    Review {
-        /// The report.
-        id: u64,
-        /// Also deletes the message for everyone, and closes its other reports.
-        deletes_message: bool,
-    },
-    /// Removes reports that are older than [`KEPT_FOR`].
-    Expire,
-}
-
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
-struct Counts {
-    last_id: u64,
-    waiting: u32,
-}
+/// Most reports of other messages that the removal of a user's messages closes.
+const CLOSED_MAX: usize = 1_000;
 
 /// The report domain.
 pub struct Reports;
@@ -125,18 +63,28 @@ impl Domain for Reports {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(_: &Command) -> Level {
-        Level::STORE
+    fn level(command: &Command) -> Level {
+        match command {
+            Command::Report(_) | Command::Review { .. } | Command::Expire => Level::STORE,
+            Command::ReportUser(_) | Command::RemoveMessages { .. } => Level::RELEASE_0_4,
+        }
     }
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<(), NodeError> {
         match command {
-            Command::Report(complaint) => add(tx, complaint),
-            Command::Review { id, deletes_message } => review(tx, id, deletes_message),
+            Command::Report(complaint) => filing::report_message(tx, complaint),
+            Command::ReportUser(complaint) => filing::report_user(tx, complaint),
+            Command::Review { id, deletes_message: false } => {
+                existing(tx, id).map(|_| close(tx, id, "dismissed"))
+            }
+            Command::Review { id, deletes_message: true } => {
+                existing(tx, id).and_then(|report| delete_message(tx, &report, "message_deleted"))
+            }
+            Command::RemoveMessages { id, scope } => remove_messages(tx, id, scope),
             Command::Expire => {
                 for report in page(tx, 0, EXPIRED_MAX) {
                     if report.reported_at + KEPT_FOR <= tx.at {
-                        remove(tx, report.id);
+                        close(tx, report.id, "expired");
                     }
                 }
                 Ok(())
@@ -149,128 +97,100 @@ impl Domain for Reports {
         let has_expired = oldest.iter().any(|report| report.reported_at + KEPT_FOR <= tick.now);
         if has_expired { vec![Command::Expire] } else { Vec::new() }
     }
-}
 
-/// The waiting reports whose ids are above `after`, the oldest first.
-#[must_use]
-pub fn page(rows: &dyn View, after: u64, limit: usize) -> Vec<Report> {
-    REPORTS.page(rows, &[], &after.saturating_add(1).to_be_bytes(), limit)
-}
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        let after = from.first_chunk().copied().map_or(0, u64::from_be_bytes);
+        let reports = page(tx, after, EXPIRED_MAX);
+        for report in &reports {
+            if people.contains(&report.accused) {
+                close(tx, report.id, "erased");
+            } else if people.contains(&report.reporter) {
+                rows::blank_comment(tx, report.id);
+            }
+        }
 
-/// How many reports wait.
-#[must_use]
-pub fn waiting(rows: &dyn View) -> u32 {
-    counts(rows).waiting
-}
-
-impl Complaint {
-    fn message_prefix(&self) -> Vec<u8> {
-        key(&[&self.conversation.to_string(), &self.seq.0.to_string()])
-    }
-
-    fn message_key(&self, id: u64) -> Vec<u8> {
-        [self.message_prefix(), self.reporter_key(id)].concat()
-    }
-
-    fn reporter_prefix(&self) -> Vec<u8> {
-        key(&[self.reporter.as_str()])
-    }
-
-    fn reporter_key(&self, id: u64) -> Vec<u8> {
-        [self.reporter_prefix().as_slice(), &id.to_be_bytes()].concat()
+        let last = reports.last().filter(|_| reports.len() == EXPIRED_MAX)?;
+        Some(last.id.to_be_bytes().to_vec())
     }
 }
 
-fn counts(rows: &dyn View) -> Counts {
-    COUNTS.get(rows, &[]).unwrap_or_default()
-}
-
-fn add(tx: &mut Transaction<'_>, complaint: Complaint) -> Result<(), NodeError> {
-    let length = complaint.comment.len();
-    if length > COMMENT_BYTES_MAX {
-        let message = format!("comment has {length} bytes, and may have {COMMENT_BYTES_MAX}");
-        return Err(NodeError::new(ErrorCode::FieldLength, message));
-    }
-
-    let Counts { last_id, waiting } = counts(tx);
-    let report = read_message(tx, complaint, last_id + 1)?;
-    let complaint = &report.complaint;
-    if is_known(tx, &report) {
-        return Ok(());
-    }
-
-    let own = OF_REPORTER.list(tx, &complaint.reporter_prefix(), REPORTS_PER_USER_MAX);
-    if own.len() >= REPORTS_PER_USER_MAX {
-        let message = format!("{REPORTS_PER_USER_MAX} reports of the user wait for a moderator");
-        return Err(NodeError::new(ErrorCode::TooMany, message));
-    }
-    if waiting >= REPORTS_MAX {
-        let message = format!("{REPORTS_MAX} reports wait for a moderator");
-        return Err(NodeError::new(ErrorCode::TooMany, message));
-    }
-
-    let id = report.id;
-    OF_MESSAGE.put(tx, &complaint.message_key(id), &id);
-    OF_REPORTER.put(tx, &complaint.reporter_key(id), &id);
-    REPORTS.put(tx, &id.to_be_bytes(), &report);
-    COUNTS.put(tx, &[], &Counts { last_id: id, waiting: waiting + 1 });
-    Ok(())
-}
-
-/// The report of a message, if it is another user's and the reporter can see it.
-fn read_message(tx: &Transaction<'_>, complaint: Complaint, id: u64) -> Result<Report, Reject> {
-    let kind = QueryKind::Message(complaint.conversation.clone(), complaint.seq);
-    let query = Query { viewer: Some(complaint.reporter.clone()), kind };
-    let gone = Reject::MessageNotFound { seq: complaint.seq };
-    let Answer::Message(message) = state_chat::query(tx, tx.at, &query)? else { return Err(gone) };
-    let im::Message { body, sender, at: sent_at, .. } = *message;
-    let Body::Content(content) = body else { return Err(gone) };
-
-    let sender = sender.filter(|sender| *sender != complaint.reporter);
-    let sender = sender.ok_or(Reject::NotPermitted)?;
-    Ok(Report { id, complaint, reported_at: tx.at, sender, sent_at, content })
-}
-
-/// Whether the queue says already what a report would.
-fn is_known(rows: &dyn View, report: &Report) -> bool {
-    let message = report.complaint.message_prefix();
-    if OF_MESSAGE.list(rows, &message, REPORTS_PER_MESSAGE_MAX).len() >= REPORTS_PER_MESSAGE_MAX {
-        return true;
-    }
-
-    let prefix = [message, report.complaint.reporter_prefix()].concat();
-    let own = OF_MESSAGE.list(rows, &prefix, REPORTS_PER_USER_MAX);
-    let mut own = own.iter().filter_map(|id| REPORTS.get(rows, &id.to_be_bytes()));
-    own.any(|earlier| earlier.content == report.content)
-}
-
-fn review(tx: &mut Transaction<'_>, id: u64, deletes_message: bool) -> Result<(), NodeError> {
+/// A report that waits.
+///
+/// # Errors
+/// `NotFound`.
+pub fn existing(rows: &dyn View, id: u64) -> Result<Report, NodeError> {
     let missing = || NodeError::new(ErrorCode::NotFound, format!("no report {id} is waiting"));
-    let Report { complaint, .. } = REPORTS.get(tx, &id.to_be_bytes()).ok_or_else(missing)?;
-    if !deletes_message {
-        remove(tx, id);
-        return Ok(());
+    rows::get(rows, id).ok_or_else(missing)
+}
+
+/// Deletes a reported message for everyone, and closes all of its reports.
+fn delete_message(
+    tx: &mut Transaction<'_>,
+    report: &Report,
+    outcome: &str,
+) -> Result<(), NodeError> {
+    let of_user = || malformed("deleteMessage: the report is of a user, and names no message");
+    let ReportedMessage { conversation, seq, sent_at, .. } =
+        report.message().ok_or_else(of_user)?;
+    for id in rows::of_subject(tx, report) {
+        close(tx, id, outcome);
     }
 
-    for id in OF_MESSAGE.list(tx, &complaint.message_prefix(), REPORTS_PER_MESSAGE_MAX) {
-        remove(tx, id);
+    // A later group may have the id of the reported message's.
+    let is_other = ChatRows(tx).message(conversation, *seq).is_some_and(|now| now.at != *sent_at);
+    if !is_other {
+        let action = MessageAction::Withdraw { how: RemovalReason::Deleted };
+        let action = im::Action::Message { conversation: conversation.clone(), seq: *seq, action };
+        // A back end is refused only if the message or its conversation is gone already.
+        let _ = Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action });
     }
-    let action = im::Action::Message {
-        conversation: complaint.conversation,
-        seq: complaint.seq,
-        action: MessageAction::Withdraw { how: RemovalReason::Deleted },
-    };
-    // A back end is refused only if the message or its conversation is gone already.
-    let _ = Chat::apply(tx, im::Command { actor: Actor::Backend { user: None }, action });
     Ok(())
 }
 
-fn remove(tx: &mut Transaction<'_>, id: u64) {
-    let Some(Report { complaint, .. }) = REPORTS.get(tx, &id.to_be_bytes()) else { return };
-    OF_MESSAGE.remove(tx, &complaint.message_key(id));
-    OF_REPORTER.remove(tx, &complaint.reporter_key(id));
-    REPORTS.remove(tx, &id.to_be_bytes());
+fn remove_messages(tx: &mut Transaction<'_>, id: u64, scope: Scope) -> Result<(), NodeError> {
+    const OUTCOME: &str = "messages_removed";
 
-    let before = counts(tx);
-    COUNTS.put(tx, &[], &Counts { waiting: before.waiting - 1, ..before });
+    let report = existing(tx, id)?;
+    let conversation = match scope {
+        Scope::Everywhere => None,
+        Scope::Group => {
+            let conversation = report.message().map(|message| &message.conversation);
+            let of_group = conversation.filter(|conversation| conversation.group().is_some());
+            let elsewhere = || malformed("removeMessages: the report is of no message in a group");
+            Some(of_group.ok_or_else(elsewhere)?)
+        }
+    };
+    let removal = erasures::Command::RemoveMessages {
+        actor: Actor::Backend { user: None },
+        user: report.accused.clone(),
+        group: conversation.and_then(|conversation| conversation.group()).cloned(),
+    };
+    Erasures::apply(tx, removal)?;
+
+    let conversation = conversation.map(|conversation| conversation.to_string());
+    for other in rows::of_sender(tx, &report.accused, conversation.as_deref(), CLOSED_MAX) {
+        close(tx, other, OUTCOME);
+    }
+    close(tx, id, OUTCOME);
+
+    // The others go in the background, and this one at once.
+    if report.message().is_some() { delete_message(tx, &report, OUTCOME) } else { Ok(()) }
+}
+
+/// Removes a report with all that it keeps, if it still waits.
+fn close(tx: &mut Transaction<'_>, id: u64, outcome: &str) {
+    let Some(report) = rows::get(tx, id) else { return };
+    rows::remove(tx, &report);
+    evidence::release(tx, &report.files);
+    if let Some(message) = report.message() {
+        forms::release(tx, message);
+    }
+
+    let fields =
+        || json!({ "report": id.to_string(), "reporter": report.reporter, "outcome": outcome });
+    callbacks::report(tx, Kind::ReportClosed, Some(&report.accused), fields);
+}
+
+fn malformed(message: &str) -> NodeError {
+    NodeError::new(ErrorCode::MalformedRequest, message)
 }

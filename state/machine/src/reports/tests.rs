@@ -1,15 +1,23 @@
 //! Tests of the moderators' queue.
 
-use alloc::string::String;
+use alloc::{boxed::Box, format, string::String, vec::Vec};
 
 use proto::{
     error::ErrorCode,
-    im::{Body, Content, Sequence},
+    im::{
+        self, Actor, Body, Content, Sequence, command::MessageAction, limit::EDITS_MAX,
+        message::RemovalReason,
+    },
+    level::Level,
 };
 use state_chat::ChatRows;
 
-use super::{Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, waiting};
+use super::{
+    Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, UserComplaint,
+    earlier_forms, existing, page, waiting,
+};
 use crate::{
+    chat::Chat,
     chat_invitations::tests::{CLASS, school, send, user},
     tests::Replica,
 };
@@ -18,7 +26,44 @@ fn say(replica: &mut Replica) -> Sequence {
     send(replica, CLASS, Content::Text { text: "Buy now".into() })
 }
 
+/// Changes a message, as its sender or else as a back end.
+fn change(replica: &mut Replica, by_sender: bool, seq: Sequence, action: MessageAction) {
+    let actor = Actor::Backend { user: by_sender.then(|| user("teacher")) };
+    let action = im::Action::Message { conversation: CLASS.parse().unwrap(), seq, action };
+    replica.apply::<Chat>(&im::Command { actor, action }).unwrap();
+}
+
+fn edit(replica: &mut Replica, seq: Sequence, text: &str) {
+    let content = Box::new(Content::Text { text: text.into() });
+    change(replica, true, seq, MessageAction::Edit { content });
+}
+
+/// The contents that a report shows, the oldest first.
+fn forms(replica: &Replica, id: u64) -> Vec<Content> {
+    let report = existing(&replica.rows, id).unwrap();
+    let message = report.message().unwrap();
+    let mut forms: Vec<Content> =
+        earlier_forms(&replica.rows, message).into_iter().map(|edit| edit.content).collect();
+    if let Body::Content(content) = &message.body {
+        forms.push(content.clone());
+    }
+    forms
+}
+
+fn texts<const N: usize>(texts: [&str; N]) -> [Content; N] {
+    texts.map(|text| Content::Text { text: text.into() })
+}
+
 fn report(replica: &mut Replica, reporter: &str, seq: Sequence) -> Result<(), ErrorCode> {
+    report_at(replica, Level::MAX, reporter, seq)
+}
+
+fn report_at(
+    replica: &mut Replica,
+    level: Level,
+    reporter: &str,
+    seq: Sequence,
+) -> Result<(), ErrorCode> {
     let complaint = Complaint {
         reporter: user(reporter),
         conversation: CLASS.parse().unwrap(),
@@ -26,7 +71,7 @@ fn report(replica: &mut Replica, reporter: &str, seq: Sequence) -> Result<(), Er
         reason: Reason::Spam,
         comment: String::new(),
     };
-    replica.apply::<Reports>(&Command::Report(complaint)).map_err(|error| error.code)
+    replica.apply_at::<Reports>(level, &Command::Report(complaint)).map_err(|error| error.code)
 }
 
 #[test]
@@ -69,4 +114,81 @@ fn one_user_cannot_fill_the_queue_and_old_reports_expire() {
     replica.tick(&[1]);
     assert_eq!(waiting(&replica.rows), 0);
     report(&mut replica, "pupil", seq).unwrap();
+}
+
+#[test]
+fn each_report_shows_the_forms_up_to_its_own_whatever_the_sender_does_next() {
+    let mut replica = school();
+    let seq = say(&mut replica);
+    edit(&mut replica, seq, "second");
+    report(&mut replica, "pupil", seq).unwrap();
+    edit(&mut replica, seq, "third");
+    report(&mut replica, "parent", seq).unwrap();
+    change(&mut replica, true, seq, MessageAction::Withdraw { how: RemovalReason::Recalled });
+    report(&mut replica, "parent", seq).unwrap();
+    assert_eq!(waiting(&replica.rows), 2, "a repetition after the recall adds nothing");
+    assert_eq!(forms(&replica, 1), texts(["Buy now", "second"]));
+
+    let last = existing(&replica.rows, 2).unwrap();
+    replica.apply::<Reports>(&Command::Review { id: 1, deletes_message: false }).unwrap();
+    assert_eq!(forms(&replica, 2), texts(["Buy now", "second", "third"]));
+    replica.apply::<Reports>(&Command::Review { id: 2, deletes_message: false }).unwrap();
+    assert_eq!(earlier_forms(&replica.rows, last.message().unwrap()), []);
+}
+
+#[test]
+fn no_number_of_edits_buries_a_form() {
+    let mut replica = school();
+    let seq = say(&mut replica);
+    for number in 0..EDITS_MAX {
+        edit(&mut replica, seq, &format!("{number:>16000}"));
+    }
+    report(&mut replica, "pupil", seq).unwrap();
+    assert_eq!(forms(&replica, 1).len(), usize::from(EDITS_MAX) + 1);
+}
+
+#[test]
+fn a_message_that_its_sender_removed_can_be_reported_and_one_that_a_moderator_did_cannot() {
+    let mut replica = school();
+    for (by_sender, outcome) in [(true, Ok(())), (false, Err(ErrorCode::MessageNotFound))] {
+        let seq = say(&mut replica);
+        let withdraw = MessageAction::Withdraw { how: RemovalReason::Deleted };
+        change(&mut replica, by_sender, seq, withdraw);
+        assert_eq!(report(&mut replica, "pupil", seq), outcome);
+    }
+    assert_eq!(forms(&replica, 1), []);
+}
+
+#[test]
+fn below_level_5_a_report_has_only_the_content_and_later_it_is_listed_and_closed_with_new_ones() {
+    let mut replica = school();
+    let seq = say(&mut replica);
+    edit(&mut replica, seq, "second");
+    report_at(&mut replica, Level::STORE, "pupil", seq).unwrap();
+    report(&mut replica, "parent", seq).unwrap();
+    assert_eq!(forms(&replica, 1), texts(["second"]));
+    assert_eq!(page(&replica.rows, 0, 5).iter().map(|one| one.id).collect::<Vec<_>>(), [1, 2]);
+
+    replica.apply::<Reports>(&Command::Review { id: 2, deletes_message: true }).unwrap();
+    assert_eq!(page(&replica.rows, 0, 5), []);
+}
+
+#[test]
+fn a_user_reports_another_existing_one_and_only_once() {
+    let mut replica = school();
+    for (accused, outcome) in [
+        ("pupil", Err(ErrorCode::Oneself)),
+        ("nobody", Err(ErrorCode::AccountNotFound)),
+        ("stranger", Ok(())),
+        ("stranger", Ok(())),
+    ] {
+        let command = Command::ReportUser(UserComplaint {
+            reporter: user("pupil"),
+            accused: user(accused),
+            reason: Reason::Abuse,
+            comment: String::new(),
+        });
+        assert_eq!(replica.apply::<Reports>(&command).map_err(|error| error.code), outcome);
+    }
+    assert_eq!(waiting(&replica.rows), 1);
 }

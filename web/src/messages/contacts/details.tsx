@@ -6,6 +6,7 @@ import { t } from "../../words/contacts";
 import { statusLine } from "../format";
 import { Button, Note, Submit, SureButton, useClient, useWork, type Work } from "../kit";
 import { GroupDetails } from "./group";
+import { openReport } from "./report";
 
 interface Props {
   client: Client;
@@ -70,6 +71,7 @@ function PersonDetails({ client, user, work }: { client: Client; user: string; w
         {friend === undefined && !isAsked && <Button text={t("addFriend")} press={() => work.run(() => roster.request(user))} />}
         {friend !== undefined && <SureButton text={t("removeFriend")} question={t("reallyRemove")} press={() => work.run(() => roster.remove(user))} />}
         <Button text={t(isBlocked ? "unblock" : "block")} press={() => work.run(() => roster.block(user, !isBlocked))} />
+        <Button text={t("reportUser")} press={() => openReport({ client, user })} />
       </div>
     </>
   );

@@ -1,4 +1,4 @@
-// The dialog that reports a message to the moderators.
+// The dialog that reports a message or a user to the moderators.
 
 import type { Client, Message, ReportReason } from "@stoa/im";
 import type { JSX } from "preact";
@@ -17,23 +17,22 @@ const REASONS = [
 /** So many characters fit the server's 1024 bytes in any script. */
 const COMMENT_CHARS_MAX = 300;
 
-interface Props {
-  client: Client;
-  conversation: string;
-  message: Message;
-}
+type Props = { client: Client } & ({ conversation: string; message: Message } | { user: string });
 
 export function openReport(props: Props): void {
-  openSheet(t("reportMessage"), (close) => <Report {...props} close={close} />);
+  openSheet(t("user" in props ? "reportUser" : "reportMessage"), (close) => <Report {...props} close={close} />);
 }
 
-function Report({ client, conversation, message, close }: Props & { close: () => void }): JSX.Element {
+function Report(props: Props & { close: () => void }): JSX.Element {
+  const { client, close } = props;
+  const accused = "user" in props ? props.user : props.message.sender;
   const [isSent, setSent] = useState(false);
   const { note, submit } = useWork();
 
   const send = submit(async ({ reason, comment = "", block }) => {
-    await client.report(conversation, message.seq, reason as ReportReason, comment.trim());
-    if (block !== undefined) await client.roster.block(message.sender, true);
+    if ("user" in props) await client.reportUser(accused, reason as ReportReason, comment.trim());
+    else await client.report(props.conversation, props.message.seq, reason as ReportReason, comment.trim());
+    if (block !== undefined) await client.roster.block(accused, true);
     setSent(true);
     return t("reported");
   });
@@ -41,7 +40,7 @@ function Report({ client, conversation, message, close }: Props & { close: () =>
   return (
     <>
       <form class="find" onSubmit={send} hidden={isSent}>
-        <p class="quote" dir="auto">{messageText(message).slice(0, 200)}</p>
+        <p class="quote" dir="auto">{"user" in props ? client.name(accused) : messageText(props.message).slice(0, 200)}</p>
         <fieldset>
           <legend class="label">{t("reportReason")}</legend>
           {REASONS.map(([value, key]) => (
@@ -51,12 +50,12 @@ function Report({ client, conversation, message, close }: Props & { close: () =>
             </label>
           ))}
         </fieldset>
-        <Field label={t("reportComment")} note={t("reportHint")}>
+        <Field label={t("reportComment")} note={t("user" in props ? "reportUserHint" : "reportHint")}>
           <textarea name="comment" rows={2} dir="auto" maxLength={COMMENT_CHARS_MAX} />
         </Field>
         <label class="switch">
           <input type="checkbox" name="block" />
-          {t("alsoBlock", { name: client.name(message.sender) })}
+          {t("alsoBlock", { name: client.name(accused) })}
         </label>
         <Submit text={t("sendReport")} look="primary" />
       </form>

@@ -97,6 +97,8 @@ export const words: Translation<typeof en> = {
   answer: "رد",
   answeredElsewhere: "انتهت المكالمة، أو تم الرد عليها من جهاز آخر.",
   reportMessage: "الإبلاغ عن الرسالة",
+  reportUser: "الإبلاغ عن المستخدم",
+  reportUserHint: "يتلقى المشرفون هذا الملف الشخصي واسم المستخدم الخاص بك. لا يُبلَّغ المستخدم.",
   reportReason: "ما المشكلة فيها؟",
   reasonSpam: "رسائل مزعجة أو احتيال",
   reasonAbuse: "إساءة أو مضايقة",

@@ -97,6 +97,8 @@ export const words: Translation<typeof en> = {
   answer: "Annehmen",
   answeredElsewhere: "Der Anruf ist beendet oder wurde auf einem anderen Gerät angenommen.",
   reportMessage: "Nachricht melden",
+  reportUser: "Person melden",
+  reportUserHint: "Die Moderation erhält dieses Profil und Ihren Benutzernamen. Die Person erfährt nichts.",
   reportReason: "Was stimmt damit nicht?",
   reasonSpam: "Spam oder Betrug",
   reasonAbuse: "Beleidigung oder Belästigung",

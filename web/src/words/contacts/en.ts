@@ -94,6 +94,8 @@ export const en = {
   answer: "Answer",
   answeredElsewhere: "The call is over, or was answered on another device.",
   reportMessage: "Report message",
+  reportUser: "Report user",
+  reportUserHint: "The moderators get this profile and your user name. The user is not told.",
   reportReason: "What is wrong with it?",
   reasonSpam: "Spam or fraud",
   reasonAbuse: "Abuse or harassment",

@@ -97,6 +97,8 @@ export const words: Translation<typeof en> = {
   answer: "Contestar",
   answeredElsewhere: "La llamada ha terminado o se ha contestado en otro dispositivo.",
   reportMessage: "Denunciar mensaje",
+  reportUser: "Denunciar usuario",
+  reportUserHint: "Los moderadores reciben este perfil y tu nombre de usuario. No se avisa al usuario.",
   reportReason: "¿Cuál es el problema?",
   reasonSpam: "Spam o fraude",
   reasonAbuse: "Abuso o acoso",

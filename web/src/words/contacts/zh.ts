@@ -97,6 +97,8 @@ export const words: Translation<typeof en> = {
   answer: "接听",
   answeredElsewhere: "通话已结束，或已在其他设备上接听。",
   reportMessage: "举报消息",
+  reportUser: "举报用户",
+  reportUserHint: "审核员会收到此用户的资料和你的用户名，对方不会收到通知。",
   reportReason: "举报原因",
   reasonSpam: "垃圾信息或诈骗",
   reasonAbuse: "辱骂或骚扰",

@@ -1,4 +1,4 @@
-// Texts of the console's queue of reported messages.
+// Texts of the console's queue of reports.
 
 export const en = {
   reports: "Reports",
@@ -19,6 +19,14 @@ export const en = {
   reallyDelete: "Really delete for everyone?",
   deleteAndDisable: "Delete and disable",
   reallyDisable: "Really disable {user}?",
+  profile: "Profile",
+  earlierForm: "Before an edit",
+  goneBefore: "It was removed before the report.",
+  otherFile: "File",
+  removeInGroup: "Remove all in group",
+  removeEverywhere: "Remove all everywhere",
+  reallyRemove: "Really remove all messages of {user}?",
+  disable: "Disable",
   oldest: "Oldest reports",
   newer: "Newer reports",
 } as const;
