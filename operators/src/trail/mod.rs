@@ -24,6 +24,7 @@ const EXPORTS: &[&str] = &["GET /v1/backup"];
 
 /// What the actions begin with that show private messages or files, or hand out links to them.
 const PRIVATE_READS: &[&str] = &[
+    "GET /v1/accounts/{user}/export",
     "GET /v1/assets/{id}/files/{file}/content",
     "GET /v1/assets/{id}/play",
     "GET /v1/assets/{id}/review/play",
@@ -59,6 +60,9 @@ const TRAFFIC: &[&str] = &[
     "POST /v1/messages",
     "POST /v1/push/calls",
     "POST /v1/rooms/{room}/knock",
+    "POST /v1/rooms/{room}/live/envelopes",
+    "POST /v1/rooms/{room}/live/envelopes/{id}/claims",
+    "POST /v1/rooms/{room}/live/gifts",
     "POST /v1/rooms/{room}/live/messages",
     "POST /v1/sms/codes",
     "POST /v1/sms/messages",

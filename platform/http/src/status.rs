@@ -132,7 +132,7 @@ const fn status_of_chat(code: ErrorCode) -> StatusCode {
     }
 }
 
-/// The HTTP status that belongs to a code of callbacks, push, SMS or files.
+/// The HTTP status that belongs to a code of callbacks, red envelopes, push, SMS or files.
 const fn status_of_services(code: ErrorCode) -> StatusCode {
     match code {
         ErrorCode::PushTargetInvalid
@@ -149,7 +149,10 @@ const fn status_of_services(code: ErrorCode) -> StatusCode {
         | ErrorCode::LinkInvalid => StatusCode::FORBIDDEN,
         ErrorCode::PushTargetNotFound | ErrorCode::FileNotFound => StatusCode::NOT_FOUND,
         ErrorCode::PhoneNumberTaken | ErrorCode::UploadOffsetWrong => StatusCode::CONFLICT,
-        ErrorCode::UploadExpired | ErrorCode::FileLost => StatusCode::GONE,
+        ErrorCode::UploadExpired
+        | ErrorCode::FileLost
+        | ErrorCode::EnvelopeEmpty
+        | ErrorCode::EnvelopeExpired => StatusCode::GONE,
         ErrorCode::TusVersionUnsupported => StatusCode::PRECONDITION_FAILED,
         ErrorCode::FileTooLarge | ErrorCode::FileQuotaExceeded => StatusCode::PAYLOAD_TOO_LARGE,
         ErrorCode::MediaTypeUnsupported => StatusCode::UNSUPPORTED_MEDIA_TYPE,

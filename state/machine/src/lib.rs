@@ -16,6 +16,7 @@ extern crate std;
 mod agent_model;
 mod agent_table;
 pub mod agents;
+pub mod audience;
 pub mod backups;
 pub mod blobs;
 pub mod board;
@@ -30,8 +31,12 @@ mod door_model;
 mod door_table;
 pub mod doors;
 pub mod egress;
+pub mod envelopes;
+pub mod erasures;
+pub mod exports;
 pub mod files;
 pub mod forwarding;
+pub mod gifts;
 mod growth;
 pub mod ingress;
 pub mod jobs;
@@ -115,7 +120,11 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<doors::Doors>(),
     Registration::of::<chat_invitations::ChatInvitations>(),
     Registration::of::<reports::Reports>(),
+    Registration::of::<gifts::Gifts>(),
+    Registration::of::<envelopes::Envelopes>(),
     Registration::of::<backups::Backups>(),
     Registration::of::<shares::ParticipantEgresses>(),
     Registration::of::<shares::ParticipantIngresses>(),
+    Registration::of::<exports::Exports>(),
+    Registration::of::<erasures::Erasures>(),
 ];

@@ -422,6 +422,7 @@ impl Edge {
             audience: broadcast.audience,
             came: broadcast.came,
             went: broadcast.went,
+            gifts: None,
         };
         if !broadcast.whole || (is_new && was_shown) || (!is_new && (corrects || !fresh.is_empty()))
         {
@@ -463,9 +464,29 @@ impl Edge {
         }
     }
 
+    /// Sends a batch without messages, which repeats the counts. It needs no sequencer.
+    pub(super) fn push_gifts(&self, room: &str, gifts: pb::LiveGifts) {
+        let PushedCounts { epoch, likes, audience } = self.shown;
+        // Nobody's join has been answered yet.
+        if epoch == 0 {
+            return;
+        }
+
+        let class = if gifts.envelopes.is_empty() { Priority::Normal } else { Priority::High };
+        let room = room.to_owned();
+        let gifts = Some(gifts);
+        self.fan_out(
+            &pb::LiveBatch { room, epoch, likes, audience, gifts, ..Default::default() },
+            class,
+        );
+    }
+
     /// Sends a batch to every member. It is encoded once for all who get the same of it.
     fn fan_out(&self, batch: &pb::LiveBatch, class: Priority) {
-        let oldest_at = batch.messages.iter().map(|message| message.at).min().unwrap_or(u64::MAX);
+        let envelopes = batch.gifts.iter().flat_map(|gifts| &gifts.envelopes);
+        let times = envelopes.map(|envelope| envelope.created_at);
+        let times = times.chain(batch.messages.iter().map(|message| message.at));
+        let oldest_at = times.min().unwrap_or(u64::MAX);
         let mut whole = Encoded::new(Body::Live(batch.clone()));
         let mut views = BTreeMap::new();
 

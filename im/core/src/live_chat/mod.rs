@@ -29,6 +29,7 @@ mod audience_counts;
 mod deletion;
 mod edge;
 mod events;
+pub mod gifts;
 mod lease;
 mod node_batches;
 mod rate_limits;
@@ -562,6 +563,12 @@ impl LiveChats {
             edge.like(count.clamp(1, LIKES_MAX));
             self.mark_edge(now, room);
         }
+    }
+
+    /// As whom a session is in a live chat.
+    #[must_use]
+    pub fn member(&self, session: u128, room: &LiveChatId) -> Option<&ChatMember> {
+        self.edges.get(room)?.speaker(session)
     }
 
     /// How many of this node's members have reacted in the chats of streams and calls since the

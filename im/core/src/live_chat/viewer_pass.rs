@@ -27,10 +27,18 @@ impl ViewerPass {
     /// A batch as its viewer gets it.
     pub(super) fn view_of(&self, mut batch: pb::LiveBatch) -> pb::LiveBatch {
         batch.messages.retain(|message| self.shows(message.at));
+        if let Some(gifts) = &mut batch.gifts {
+            self.hide_earlier_envelopes(gifts);
+        }
         if let Some(alias) = &self.alias {
             batch.room = alias.to_string();
         }
         batch
+    }
+
+    /// Removes the envelopes from before the call went on air.
+    pub fn hide_earlier_envelopes(&self, gifts: &mut pb::LiveGifts) {
+        gifts.envelopes.retain(|envelope| self.shows(envelope.created_at));
     }
 
     fn shows(&self, message_at: u64) -> bool {

@@ -97,7 +97,7 @@ pub(super) fn router() -> Router<Chat> {
         .route("/v1/rooms/{room}/live", get(show).delete(end))
 }
 
-fn room_of(name: &str) -> Result<LiveChatId, Error> {
+pub(super) fn room_of(name: &str) -> Result<LiveChatId, Error> {
     LiveChatId::try_from(name).map_err(|_| Error::Malformed("room is not a name"))
 }
 

@@ -4,9 +4,10 @@
 //! the subscription's job acknowledges it, or when it exceeds the limit of age or count.
 //!
 //! Codemap: `kind` the events; `chat_events` those of a chat command; `subscriptions`; `queues` the
-//! outbox.
+//! outbox; `erasure` what its events keep of an erased person.
 
 mod chat_events;
+mod erasure;
 mod kind;
 mod queues;
 mod subscriptions;
@@ -15,6 +16,7 @@ mod tests;
 
 use alloc::{
     boxed::Box,
+    collections::BTreeSet,
     format,
     string::{String, ToString as _},
     vec::Vec,
@@ -112,6 +114,9 @@ impl Domain for Callbacks {
     fn level(command: &Command) -> Level {
         match command {
             Command::WithContext { command, .. } => Chat::level(command).max(Level::NOTIFY),
+            Command::Subscribe(terms) => {
+                terms.kinds.iter().map(|kind| kind.level()).fold(Level::NOTIFY, Ord::max)
+            }
             _ => Level::NOTIFY,
         }
     }
@@ -148,6 +153,10 @@ impl Domain for Callbacks {
         }
     }
 
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        queues::rewrite_fields(tx, from, |fields| erasure::without_words(fields, people))
+    }
+
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let subscriptions = &tick.state.callbacks;
         let due = |one: &Subscription| {
@@ -177,6 +186,20 @@ pub fn report(
         let mut fields = fields();
         set_field(&mut fields, "user", user);
         enqueue(tx, kind, &queue, None, fields);
+    }
+}
+
+/// As [`report`], for an event of a live chat. Those of one live chat arrive in order.
+pub(crate) fn report_in_live_chat(
+    tx: &mut Transaction<'_>,
+    kind: Kind,
+    room: &im::LiveChatId,
+    fields: impl FnOnce() -> Value,
+) {
+    if tx.state().callbacks.wants(kind) {
+        let mut fields = fields();
+        set_field(&mut fields, "room", Some(room));
+        enqueue(tx, kind, &format!("live:{room}"), None, fields);
     }
 }
 

@@ -16,9 +16,9 @@ use alloc::vec::Vec;
 
 use crate::{
     agents, backups, blobs, board, call_history, callbacks, certificates, chat_invitations,
-    data_blobs, doors, files, jobs, joins, library, links, mixes, notes, objects, operators,
-    outbox, push, recordings, reports, sms, stream_bans, stream_cards, stream_sessions,
-    stream_viewers, tasks, trail,
+    data_blobs, doors, envelopes, erasures, exports, files, gifts, jobs, joins, library, links,
+    mixes, notes, objects, operators, outbox, push, recordings, reports, sms, stream_bans,
+    stream_cards, stream_sessions, stream_viewers, tasks, trail,
 };
 
 /// What a command does to the stored data.
@@ -66,6 +66,9 @@ never_adds_data![
     trail::Command,
 ];
 
+// It only deletes.
+never_adds_data![erasures::Command];
+
 // Blobs and objects hold the bytes of a file, asset or recording that was accepted before. A push
 // target comes with signing in.
 never_adds_data![blobs::Command, objects::Command, push::Command];
@@ -107,6 +110,33 @@ impl Growth for data_blobs::Command {
     fn adds_data(&self) -> bool {
         match self {
             Self::Store(..) => true,
+        }
+    }
+}
+
+impl Growth for envelopes::Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create(..) => true,
+            Self::Claim { .. } | Self::Close(_) | Self::Expire => false,
+        }
+    }
+}
+
+impl Growth for gifts::Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Add(..) => true,
+            Self::Reset(_) | Self::Expire => false,
+        }
+    }
+}
+
+impl Growth for exports::Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Request(_) => true,
+            Self::Begin { .. } | Self::Finish { .. } | Self::Expire => false,
         }
     }
 }
@@ -175,8 +205,8 @@ impl Growth for notes::Command {
 impl Growth for reports::Command {
     fn adds_data(&self) -> bool {
         match self {
-            Self::Report(_) => true,
-            Self::Review { .. } | Self::Expire => false,
+            Self::Report(_) | Self::ReportUser(_) => true,
+            Self::Review { .. } | Self::RemoveMessages { .. } | Self::Expire => false,
         }
     }
 }

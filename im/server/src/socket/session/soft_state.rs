@@ -66,13 +66,15 @@ impl ChatConnection {
                     live.like(now, session, &room, like.count);
                 });
             }
+            Body::LiveGiftsGet(get) => self.answers.push(self.get_gifts(rid, &get)?),
+            Body::LiveEnvelopeClaim(claim) => self.answers.push(self.claim_envelope(rid, claim)?),
             _ => return Err(Error::Unsupported("this request")),
         }
         Ok(None)
     }
 
     /// The live chat that this session has joined under a name.
-    fn joined_room(&self, name: &str) -> Result<LiveChatId, Error> {
+    pub(super) fn joined_room(&self, name: &str) -> Result<LiveChatId, Error> {
         let name = live_room(name)?;
         Ok(self.chat.live(|live| live.resolve(self.mailbox.id, name)))
     }

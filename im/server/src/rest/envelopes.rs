@@ -1,0 +1,133 @@
+//! Red envelopes in live chats, for the back end that holds their money.
+
+use std::time::Duration;
+
+use axum::{Json, extract::State};
+use im_core::{
+    live_chat::gifts::{write_envelope, write_share},
+    wire::pb,
+};
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::{error::ErrorCode, im::limit::PAGE_MAX};
+use state_machine::{
+    audience::Words,
+    envelopes::{self, Command, EnvelopeId, Envelopes, Output, Terms},
+};
+
+use super::{ChatRestRequest, live_chat::room_of, service::read};
+use crate::{Chat, gifts::person};
+
+/// How long an envelope is open unless its back end says.
+const LASTS_BY_DEFAULT: Duration = Duration::from_hours(1);
+const ONE: &str = "/v1/rooms/{room}/live/envelopes/{id}";
+
+const CREATE: Operation = Operation::new(
+    ("POST", "/v1/rooms/{room}/live/envelopes"),
+    Some("RedEnvelopeSpec"),
+    "RedEnvelope",
+    "Opens a paid red envelope in a live chat, once for each id. Back ends only.",
+);
+const GET: Operation = Operation {
+    query: &["after"],
+    ..Operation::new(
+        ("GET", ONE),
+        None,
+        "RedEnvelopeShares",
+        "Returns a red envelope with a page of its shares. Back ends only.",
+    )
+};
+const CLOSE: Operation = Operation::new(
+    ("DELETE", ONE),
+    None,
+    "RedEnvelope",
+    "Lets a red envelope expire now, and returns it with its rest. Back ends only.",
+);
+const CLAIM: Operation = Operation::new(
+    ("POST", "/v1/rooms/{room}/live/envelopes/{id}/claims"),
+    Some("RedEnvelopeClaimer"),
+    "RedEnvelopeShare",
+    "Claims a share for somebody, or returns the one that they have. Back ends only.",
+);
+
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    let endpoints = Endpoints::default().route(CREATE, create).route(GET, get);
+    endpoints.route(CLOSE, close).route(CLAIM, claim)
+}
+
+async fn create(
+    State(chat): State<Chat>,
+    PathParameters(room): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::RedEnvelope>, Error> {
+    request.caller.backend_only()?;
+    let spec: pb::RedEnvelopeSpec = request.body()?;
+    let has_sender = !spec.sender.is_empty() || spec.guest;
+    let terms = Terms {
+        sender: has_sender.then(|| person("sender", &spec.sender, spec.guest)).transpose()?,
+        amount: spec.amount,
+        shares: spec.shares,
+        is_equal: spec.equal,
+        admits_guests: spec.for_guests,
+        lasts: spec.for_ms.map_or(LASTS_BY_DEFAULT, Duration::from_millis),
+    };
+    let id = EnvelopeId { room: room_of(&room)?, name: spec.id };
+    let words = Words { name: spec.name, text: spec.text };
+
+    let created = change(&chat, &Command::Create(id, Box::new(terms), words)).await;
+    if matches!(&created, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
+        metrics::counter!("stoa_im_envelopes_refused_total").increment(1);
+    }
+    created
+}
+
+async fn get(
+    State(chat): State<Chat>,
+    PathParameters((room, name)): PathParameters<(String, String)>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::RedEnvelopeShares>, Error> {
+    request.caller.backend_only()?;
+    let id = EnvelopeId { room: room_of(&room)?, name };
+    let after = request.query(GET.query)?.get("after").map_or(Ok(0), |after| after.parse());
+    let after = after.map_err(|_| Error::field("after", "this is not the number of a share"))?;
+
+    let found = read(&chat, move |rows| {
+        (envelopes::existing(rows, &id), envelopes::shares(rows, &id, after, PAGE_MAX))
+    });
+    let (envelope, shares) = found.await?;
+    let envelope = envelope?;
+
+    let last = shares.last().filter(|last| last.number < envelope.claimed);
+    let next = last.map_or_else(String::new, |last| last.number.to_string());
+    let shares = shares.into_iter().map(write_share).collect();
+    Ok(Json(pb::RedEnvelopeShares { envelope: Some(write_envelope(envelope)), shares, next }))
+}
+
+async fn close(
+    State(chat): State<Chat>,
+    PathParameters((room, name)): PathParameters<(String, String)>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::RedEnvelope>, Error> {
+    request.caller.backend_only()?;
+    change(&chat, &Command::Close(EnvelopeId { room: room_of(&room)?, name })).await
+}
+
+async fn claim(
+    State(chat): State<Chat>,
+    PathParameters((room, name)): PathParameters<(String, String)>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::RedEnvelopeShare>, Error> {
+    request.caller.backend_only()?;
+    let pb::RedEnvelopeClaimer { who, guest } = request.body()?;
+    let id = EnvelopeId { room: room_of(&room)?, name };
+    chat.claim_envelope(id, person("who", &who, guest)?).await.map(Json)
+}
+
+async fn change(chat: &Chat, command: &Command) -> Result<Json<pb::RedEnvelope>, Error> {
+    match chat.shared.submit::<Envelopes>(command).await? {
+        Output::Envelope(envelope) => Ok(Json(write_envelope(*envelope))),
+        Output::Share(_) | Output::Done => Err(Error::Internal),
+    }
+}

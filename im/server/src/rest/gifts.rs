@@ -1,0 +1,104 @@
+//! Gifts in live chats: a back end reports those that it has charged for, and reads the ranking.
+
+use axum::{Json, extract::State};
+use im_core::{live_chat::gifts::write_ranking, wire::pb};
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::im::limit::PAGE_MAX;
+use state_machine::{
+    audience::Words,
+    gifts::{Command, Gift, Gifts, Ranking},
+};
+
+use super::{ChatRestRequest, live_chat::room_of, service::read};
+use crate::{Chat, gifts::person};
+
+const PATH: &str = "/v1/rooms/{room}/live/gifts";
+
+const ADD: Operation = Operation::new(
+    ("POST", PATH),
+    Some("Gifts"),
+    "GiftRanking",
+    "Counts paid gifts, each id once, and shows them in a live chat. Returns the sums. Back ends only.",
+);
+const RANKING: Operation = Operation {
+    query: &["after", "sender", "guest"],
+    ..Operation::new(
+        ("GET", PATH),
+        None,
+        "GiftRanking",
+        "Returns a live chat's gifts, added up by sender, or those of one sender. Back ends only.",
+    )
+};
+const RESET: Operation = Operation::new(
+    ("DELETE", PATH),
+    None,
+    "Done",
+    "Starts the ranking of a live chat's gifts anew. Back ends only.",
+);
+
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default().route(ADD, add).route(RANKING, ranking).route(RESET, reset)
+}
+
+async fn add(
+    State(chat): State<Chat>,
+    PathParameters(room): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::GiftRanking>, Error> {
+    request.caller.backend_only()?;
+    let pb::Gifts { gifts } = request.body()?;
+    let gifts = gifts.into_iter().map(read_gift).collect::<Result<_, _>>()?;
+
+    let sum = chat.shared.submit::<Gifts>(&Command::Add(room_of(&room)?, gifts)).await?;
+    Ok(Json(write_ranking(sum, Vec::new())))
+}
+
+async fn ranking(
+    State(chat): State<Chat>,
+    PathParameters(room): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::GiftRanking>, Error> {
+    request.caller.backend_only()?;
+    let room = room_of(&room)?;
+    let query = request.query(RANKING.query)?;
+    let after = hex::decode(query.get("after").map_or("", String::as_str));
+    let after = after.map_err(|_| Error::field("after", "this is not the next of a page"))?;
+    let is_guest = query.get("guest").map_or(Ok(false), |guest| guest.parse());
+    let is_guest = is_guest.map_err(|_| Error::field("guest", "this is neither true nor false"))?;
+    let sender = query.get("sender").map(|id| person("sender", id, is_guest)).transpose()?;
+
+    let found = read(&chat, move |rows| {
+        let ranking = Ranking::of(rows, &room)?;
+        let tallies = match sender {
+            Some(sender) => ranking.tally(rows, &sender).into_iter().collect(),
+            None => ranking.page(rows, &after, PAGE_MAX + 1),
+        };
+        Some((ranking.sum, tallies))
+    });
+    let (sum, mut tallies) = found.await?.unwrap_or_default();
+
+    let has_more = tallies.len() > PAGE_MAX;
+    tallies.truncate(PAGE_MAX);
+    let last = tallies.last().filter(|_| has_more);
+    let next = last.map_or_else(String::new, |last| hex::encode(last.position()));
+    Ok(Json(pb::GiftRanking { next, ..write_ranking(sum, tallies) }))
+}
+
+async fn reset(
+    State(chat): State<Chat>,
+    PathParameters(room): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::Done>, Error> {
+    request.caller.backend_only()?;
+    chat.shared.submit::<Gifts>(&Command::Reset(room_of(&room)?)).await?;
+    Ok(Json(pb::Done {}))
+}
+
+fn read_gift(gift: pb::Gift) -> Result<Gift, Error> {
+    let pb::Gift { id, sender, guest, name, kind, price, count, text } = gift;
+    let sender = person("sender", &sender, guest)?;
+    Ok(Gift { id, sender, kind, price, count: count.unwrap_or(1), words: Words { name, text } })
+}
