@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use im_core::resume_buffer::ResumeBuffer;
+use im_core::{requests::FrameGuard, resume_buffer::ResumeBuffer};
 use proto::im::UserId;
 use sdk_core::{
     UploadOutcome,
@@ -62,6 +62,7 @@ pub(crate) enum ServerEvent {
         node: usize,
         user: UserId,
         request: Box<Request>,
+        guard: FrameGuard,
         caller: Caller,
     },
     Apply {

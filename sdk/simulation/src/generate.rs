@@ -89,7 +89,15 @@ impl Generator {
 
         let actions = self.actions(chat).into_iter().map(|action| Step::Act(device, action));
         let faults = self.faults().into_iter().map(|fault| Step::Fail(device, fault));
-        let all = actions.chain(faults).chain(self.server_steps(chat));
+        // New kinds come last, so that the earlier ones keep their bits.
+        let later = [
+            Action::Pin(chat, 0),
+            Action::CancelScheduled,
+            Action::TakeBack,
+            Action::OpenAt(chat, 3),
+        ];
+        let later = later.map(|action| Step::Act(device, action));
+        let all = actions.chain(faults).chain(self.server_steps(chat)).chain(later);
 
         let allowed = all.enumerate().filter(|(kind, _)| (self.kinds >> kind) & 1 == 1);
         let allowed: Vec<Step> = allowed.map(|(_, step)| step).collect();

@@ -11,7 +11,9 @@ use crate::{Chat, DeviceName};
 pub(crate) enum Promise {
     /// The message with this text will arrive.
     Send { chat: Chat, cmid: Cmid, word: String },
-    /// The message need not arrive after all.
+    /// The server will get the change with this key, unless the device also recalls the message.
+    Change { chat: Chat, seq: u64, key: Cmid, is_recall: bool },
+    /// The message or the change need not arrive after all.
     Discard(Cmid),
     /// The conversation is read up to here.
     Read { chat: Chat, seq: u64 },
@@ -33,7 +35,7 @@ impl Ledger {
     pub(crate) fn release_reads(&mut self, device: DeviceName, conversation: &str) {
         self.promises.retain(|(name, promise)| match promise {
             Promise::Read { chat, .. } => *name != device || *chat != conversation,
-            Promise::Send { .. } | Promise::Discard(_) => true,
+            Promise::Send { .. } | Promise::Change { .. } | Promise::Discard(_) => true,
         });
     }
 

@@ -54,6 +54,12 @@ pub enum Action {
     Hide(Chat, Nth),
     /// Gives a reaction, or takes it back.
     React(Chat, Nth),
+    /// Pins a message, or unpins it.
+    Pin(Chat, Nth),
+    /// Cancels the earliest scheduled message.
+    CancelScheduled,
+    /// Takes the newest waiting change back.
+    TakeBack,
     /// Reads up to a message.
     Read(Chat, Nth),
     /// Reads the thread of one of the messages that have replies.
@@ -74,6 +80,8 @@ pub enum Action {
     Rename,
     /// Opens a timeline, or shows a few older messages in it.
     Open(Chat),
+    /// Opens the history at a sequence number, or shows a few more messages on both sides of it.
+    OpenAt(Chat, u64),
     /// Opens the thread of one of the messages that have replies.
     OpenThread(Chat, Nth),
     /// Opens the thread of any message, as if to write the first reply.
@@ -135,6 +143,8 @@ pub enum Stage {
 pub enum Defect {
     /// The outbox is not stored.
     ForgetsOutbox,
+    /// Waiting changes are not stored.
+    ForgetsChanges,
     /// Each attempt to send has another `cmid`.
     ChangesCmid,
     /// The outbox is loaded in reverse.

@@ -6,7 +6,7 @@ mod views;
 
 use std::collections::BTreeSet;
 
-use sdk_core::model::{SendState, Timeline};
+use sdk_core::model::{Change, SendState, Timeline};
 
 pub(crate) use self::{truth::threads as server_threads, views::check_titles};
 use crate::{Rule, Violation, device::Device, environment::Environment};
@@ -35,7 +35,13 @@ pub(crate) fn check_timeline(
         if high > low + 1 && !after.follows_gap {
             let all =
                 truth::timeline(outside, device.user, &timeline.conversation, timeline.thread)?;
-            let is_between = |seq: u64| low < seq && seq < high;
+            let waiting = device.store.waiting_changes()?;
+            let is_being_hidden = |seq| {
+                waiting.iter().any(|own| {
+                    own.conversation == timeline.conversation && own.change == Change::Hide { seq }
+                })
+            };
+            let is_between = |seq: u64| low < seq && seq < high && !is_being_hidden(seq);
             let skips = all.iter().filter_map(|message| message.seq).any(is_between);
             Rule::NothingLost
                 .check(!skips, || format!("no gap is marked after {low}: {}", shown()))?;

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use sdk_core::{ids::Cmid, model::Content, record::SendOutcome};
+use sdk_core::{
+    ids::Cmid,
+    model::Content,
+    record::{ChangeOutcome, SendOutcome},
+};
 
 use super::truth;
 use crate::{Chat, Rule, Violation, device::Device, environment::Environment, ledger::Promise};
@@ -25,6 +29,8 @@ pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violat
     let outbox = device.store.load()?.outgoing;
     let waiting = outbox.iter().find(|own| !matches!(own.outcome, Some(SendOutcome::Failed(_))));
     Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
+
+    check_changes(outside, device, &promises)?;
 
     let mut newest: BTreeMap<Chat, u64> = BTreeMap::new();
     for promise in &promises {
@@ -50,6 +56,37 @@ pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violat
             let before = newest.insert(chat, *seq);
             Rule::InOrder.check(before < Some(*seq), evidence)?;
         }
+    }
+    Ok(())
+}
+
+/// Each change has reached the server, and no request has had its effect twice.
+fn check_changes(
+    outside: &Environment,
+    device: &Device,
+    promises: &[&Promise],
+) -> Result<(), Violation> {
+    let name = device.name;
+    let changes = device.store.load()?.changes;
+    let waiting = changes.iter().find(|own| !matches!(own.outcome, Some(ChangeOutcome::Failed(_))));
+    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
+
+    let effects = &outside.server.log.effects;
+    let doubled = effects.iter().find(|(_, count)| **count > 1);
+    Rule::NothingDoubled.check(doubled.is_none(), || format!("key and effects: {doubled:?}"))?;
+
+    for (place, promise) in promises.iter().enumerate() {
+        let Promise::Change { chat, seq, key, .. } = promise else { continue };
+        let is_released = promises.iter().skip(place + 1).any(|later| match later {
+            Promise::Discard(own) => own == key,
+            Promise::Change { chat: own_chat, seq: own_seq, is_recall, .. } => {
+                *is_recall && own_chat == chat && own_seq == seq
+            }
+            Promise::Send { .. } | Promise::Read { .. } => false,
+        });
+        Rule::NothingLost.check(is_released || effects.contains_key(key), || {
+            format!("the change of {seq} in {chat} by {name} has not arrived")
+        })?;
     }
     Ok(())
 }

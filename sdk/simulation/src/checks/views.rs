@@ -60,8 +60,12 @@ pub(super) fn check_lists(outside: &Environment, device: &Device) -> Result<(), 
     }
     match truth::ask(outside, user, Request::ScheduledList(pb::ScheduledList {}))? {
         Response::ScheduledMessages(list) => {
-            let expected = list.messages.into_iter().map(ScheduledMessage::from).collect();
-            compare(device, "scheduled messages", &device.store.scheduled()?, &expected)
+            // One that the server did not take is listed until the user cancels it.
+            let refused = device.store.load()?.changes.len();
+            let expected: Vec<_> = list.messages.into_iter().map(ScheduledMessage::from).collect();
+            let mut shown = device.store.scheduled()?;
+            shown.retain(|own| refused == 0 || own.failure.is_none() || expected.contains(own));
+            compare(device, "scheduled messages", &shown, &expected)
         }
         other => Err(truth::unexpected(&other)),
     }
@@ -81,6 +85,22 @@ pub(super) fn check_screen(outside: &Environment, device: &Device) -> Result<(),
         let stored = view.shown.messages.iter().filter(|message| message.seq.is_some());
         let shown: Vec<Message> = stored.cloned().map(without_name).collect();
         compare(device, &format!("the timeline of {id}, thread {thread:?}"), &shown, &expected)?;
+    }
+
+    for ((id, seq), view) in &device.screen.windows {
+        // Only a message that the user can see tells its thread.
+        let history = truth::history(outside, user, id)?;
+        let Some(opened) = history.iter().find(|message| message.seq == Some(*seq)) else {
+            continue;
+        };
+
+        let all = truth::timeline(outside, user, id, opened.options.thread)?;
+        let end = all.partition_point(|message| message.seq <= Some(*seq));
+        let around = all.into_iter().take(end + view.count).skip(end.saturating_sub(view.count));
+        let stored = view.shown.messages.iter().filter(|message| message.seq.is_some());
+        let shown: Vec<Message> = stored.cloned().map(without_details).collect();
+        let what = format!("the timeline of {id} at {seq}");
+        compare(device, &what, &shown, &around.map(without_details).collect())?;
     }
 
     for (id, list) in &device.screen.thread_lists {

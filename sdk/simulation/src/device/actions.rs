@@ -3,7 +3,7 @@
 use sdk_core::{
     Draft, ThreadId,
     ids::{self, Cmid},
-    model::{Content, Message, SendOptions, SendState, SettingsChange},
+    model::{Change, Content, EditOptions, Message, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request},
 };
 
@@ -33,12 +33,16 @@ impl Device {
                     self.screen.show_more(chat, Some(root), ALL);
                 }
             }
+            Action::OpenAt(chat, seq) => {
+                self.screen.windows.entry((chat.to_owned(), seq)).or_default().count += PAGE;
+            }
             Action::ListThreads(chat) => {
                 self.screen.thread_lists.entry(chat.to_owned()).or_default();
             }
             Action::Close(chat) => self.screen.close(chat),
             _ => {
                 self.call_core(outside, action)?;
+                self.change(outside, action)?;
                 return self.drive(outside);
             }
         }
@@ -48,7 +52,7 @@ impl Device {
 
     fn call_core(&mut self, outside: &mut Environment, action: Action) -> Result<(), Violation> {
         let target = self.target_of(action)?;
-        let request = self.request_for(outside, action, target.as_ref())?;
+        let request = self.request_for(outside, action)?;
         let seq = target.as_ref().and_then(|message| message.seq);
         let cmid = target.and_then(|message| ids::parse_cmid(&message.id).ok());
 
@@ -56,7 +60,7 @@ impl Device {
         let Some(application) = &mut self.application else { return Ok(()) };
         let core = &mut application.core;
         if let Some(request) = request {
-            core.request(now, request)?;
+            core.request(now, new_cmid(&mut outside.agenda), request)?;
         }
 
         if let Some((chat, options)) = send_of(action, seq) {
@@ -86,11 +90,69 @@ impl Device {
             }
             (Action::WriteDraft(chat), ..) => {
                 let draft = Some(format!("draft {}", outside.agenda.unique()));
-                core.change_settings(chat, SettingsChange { draft, ..SettingsChange::default() })?;
+                let change = SettingsChange { draft, ..SettingsChange::default() };
+                core.change_settings(new_cmid(&mut outside.agenda), chat, change)?;
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Makes the change of an action, or takes one back.
+    fn change(&mut self, outside: &mut Environment, action: Action) -> Result<(), Violation> {
+        let change = self.change_for(outside, action)?;
+        let Some(application) = &mut self.application else { return Ok(()) };
+
+        if action == Action::TakeBack
+            && let Some(newest) = self.store.waiting_changes()?.last()
+        {
+            // It is refused while the change is in flight.
+            let key = ids::parse_cmid(&newest.id)?;
+            application.promise =
+                application.core.discard(key).ok().map(|()| Promise::Discard(key));
+        }
+
+        let Some((chat, change)) = change else { return Ok(()) };
+        let key = new_cmid(&mut outside.agenda);
+        let is_recall = matches!(change, Change::Recall { .. });
+        let seq = change.seq();
+        let message_at = seq.map(|seq| self.store.message_time(chat, seq)).transpose()?.flatten();
+
+        application.core.change(outside.agenda.now(), key, chat, change, message_at)?;
+        application.promise = seq.map(|seq| Promise::Change { chat, seq, key, is_recall });
+        Ok(())
+    }
+
+    fn change_for(
+        &self,
+        outside: &mut Environment,
+        action: Action,
+    ) -> Result<Option<(Chat, Change)>, Violation> {
+        Ok(match action {
+            Action::Schedule(chat, delay_ms) => {
+                let schedule = Change::Schedule {
+                    id: format!("{:032x}", outside.agenda.unique()),
+                    at: outside.agenda.now().unix_ms + delay_ms,
+                    content: Content::Text { text: outside.ledger.new_word() },
+                    options: SendOptions::default(),
+                };
+                Some((chat, schedule))
+            }
+            Action::CancelScheduled => {
+                let earliest = self.store.scheduled()?.into_iter().next();
+                earliest.map(|message| ("", Change::CancelScheduled { id: message.id }))
+            }
+            Action::Edit(chat, _)
+            | Action::Recall(chat, _)
+            | Action::Hide(chat, _)
+            | Action::React(chat, _)
+            | Action::Pin(chat, _) => {
+                let target = self.target_of(action)?;
+                let change = target.and_then(|message| change_of(outside, action, &message));
+                change.map(|change| (chat, change))
+            }
+            _ => None,
+        })
     }
 
     /// The message that an action is about.
@@ -99,6 +161,7 @@ impl Device {
             Action::Reply(chat, nth)
             | Action::Hide(chat, nth)
             | Action::React(chat, nth)
+            | Action::Pin(chat, nth)
             | Action::Read(chat, nth) => self.find(chat, nth, |message| message.seq.is_some()),
             Action::Edit(chat, nth) | Action::Recall(chat, nth) => {
                 self.find(chat, nth, |message| message.seq.is_some() && message.sender == self.user)
@@ -122,7 +185,6 @@ impl Device {
         &self,
         outside: &mut Environment,
         action: Action,
-        target: Option<&Message>,
     ) -> Result<Option<Request>, Violation> {
         let group = |chat: Chat| ids::group_of(chat).map(String::from);
         let hide = |chat: Chat, clear| {
@@ -135,11 +197,6 @@ impl Device {
         };
 
         Ok(match action {
-            Action::Schedule(chat, delay_ms) => {
-                let send = Some(text_send(&mut outside.agenda, chat, outside.ledger.new_word()));
-                let at = outside.agenda.now().unix_ms + delay_ms;
-                Some(Request::Schedule(pb::Schedule { send, at }))
-            }
             Action::Clear(chat) => Some(hide(chat, true)),
             Action::Unlist(chat) => Some(hide(chat, false)),
             Action::Leave(chat) => {
@@ -156,7 +213,7 @@ impl Device {
                 let name = Some(format!("Name {}", outside.agenda.unique()));
                 Some(Request::ProfileSet(pb::ProfileSet { name, ..pb::ProfileSet::default() }))
             }
-            _ => target.and_then(|message| change_of(outside, action, message)),
+            _ => None,
         })
     }
 
@@ -184,7 +241,7 @@ pub(crate) fn text_send(agenda: &mut Agenda, chat: Chat, word: String) -> pb::Se
         to: Some(pb::send::To::Conversation(chat.to_owned())),
         cmid: new_cmid(agenda).to_vec().into(),
         content: Some(text(word)),
-        options: None,
+        ..pb::Send::default()
     }
 }
 
@@ -206,24 +263,21 @@ fn send_of(action: Action, target: Option<u64>) -> Option<(Chat, SendOptions)> {
     }
 }
 
-fn change_of(outside: &mut Environment, action: Action, message: &Message) -> Option<Request> {
-    let conversation = message.conversation.clone();
+/// What an action does to its message, if it changes one.
+fn change_of(outside: &mut Environment, action: Action, message: &Message) -> Option<Change> {
     let seq = message.seq?;
     Some(match action {
         Action::Edit(..) => {
-            let content = Some(text(outside.ledger.new_word()));
-            Request::Edit(pb::Edit { conversation, seq, content })
+            let content = Content::Text { text: outside.ledger.new_word() };
+            Change::Edit { seq, content, options: EditOptions::default() }
         }
-        Action::Recall(..) => {
-            Request::Withdraw(pb::Withdraw { conversation, seq, how: pb::GoneHow::Recalled.into() })
-        }
-        Action::Hide(..) => {
-            Request::HideMessages(pb::HideMessages { conversation, seqs: vec![seq] })
-        }
+        Action::Recall(..) => Change::Recall { seq },
+        Action::Hide(..) => Change::Hide { seq },
         Action::React(..) => {
-            let remove = message.reactions.iter().any(|reaction| reaction.own);
-            Request::React(pb::React { conversation, seq, reaction: "+".to_owned(), remove })
+            let on = !message.reactions.iter().any(|reaction| reaction.own);
+            Change::React { seq, reaction: "+".to_owned(), on }
         }
+        Action::Pin(..) => Change::Pin { seq, on: !message.pinned },
         _ => return None,
     })
 }

@@ -247,6 +247,7 @@ impl Device {
     ) -> Result<(), Violation> {
         writes.retain_mut(|write| match (self.defect, write) {
             (Some(Defect::ForgetsOutbox), Write::Outgoing(_)) => false,
+            (Some(Defect::ForgetsChanges), Write::Change(_)) => false,
             (Some(Defect::IgnoresRevisions), Write::Messages { messages, .. }) => {
                 messages.retain(|message| message.revision == 0);
                 true
@@ -258,9 +259,10 @@ impl Device {
             _ => true,
         });
 
-        // Read marks that still wait go with the cache whose numbers they name.
+        // Read marks that the server cannot check go with the cache whose numbers they name.
         if writes.contains(&Write::ClearCache) {
-            for waiting in self.store.load()?.unsynced.iter().filter(|own| own.read.is_some()) {
+            let unsynced = self.store.load()?.unsynced;
+            for waiting in unsynced.iter().filter(|own| own.read.is_some() && own.as_of == 0) {
                 outside.ledger.release_reads(self.name, &waiting.conversation);
             }
         }

@@ -25,6 +25,8 @@ pub(crate) struct TimelineView {
 pub(crate) struct Screen {
     /// By conversation and the root of the thread.
     pub(crate) timelines: BTreeMap<(String, Option<u64>), TimelineView>,
+    /// By conversation and the message at which they were opened. `count` holds for each side.
+    pub(crate) windows: BTreeMap<(String, u64), TimelineView>,
     pub(crate) thread_lists: BTreeMap<String, ThreadList>,
     /// Every timeline that was read since the last check.
     pub(crate) unchecked: Vec<Timeline>,
@@ -37,6 +39,7 @@ impl Screen {
 
     pub(super) fn close(&mut self, conversation: &str) {
         self.timelines.retain(|(id, _), _| id != conversation);
+        self.windows.retain(|(id, _), _| id != conversation);
         self.thread_lists.remove(conversation);
     }
 
@@ -55,6 +58,10 @@ impl Screen {
             view.shown = store.timeline(id, *thread, view.count)?;
             self.unchecked.push(view.shown.clone());
         }
+        for ((id, seq), view) in self.windows.iter_mut().filter(|((id, _), _)| is_affected(id)) {
+            view.shown = store.timeline_at(id, *seq, view.count, view.count)?;
+            self.unchecked.push(view.shown.clone());
+        }
         for (id, list) in self.thread_lists.iter_mut().filter(|(id, _)| is_affected(id)) {
             *list = store.threads(id, ALL)?;
         }
@@ -64,6 +71,9 @@ impl Screen {
     pub(super) fn interests(&self) -> Interests {
         let mut interests = Interests::default();
         self.timelines.values().for_each(|view| interests.add_timeline(&view.shown, view.count));
+        for ((_, seq), view) in &self.windows {
+            interests.add_window(&view.shown, *seq, view.count, view.count);
+        }
         self.thread_lists.values().for_each(|list| interests.add_thread_list(list, ALL));
         interests
     }

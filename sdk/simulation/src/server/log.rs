@@ -1,6 +1,8 @@
 //! The replicated log, and the state after its last entry, which is the truth of a run.
 
-use im_core::requests::{self, ChatRequest, RequestActor, output};
+use std::collections::BTreeMap;
+
+use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use platform_http::Error;
 use proto::{
     im::{
@@ -31,6 +33,8 @@ pub(super) struct Entry {
 pub(crate) struct Log {
     pub(super) entries: Vec<Entry>,
     rows: Memory,
+    /// By the key of each request that has arrived, how often it caused an event.
+    pub(crate) effects: BTreeMap<[u8; 16], u32>,
 }
 
 impl Log {
@@ -84,10 +88,26 @@ impl Log {
         user: &UserId,
         body: Request,
     ) -> Result<Response, Error> {
-        let ChatRequest { action, about, .. } = parse(user, body)?;
+        self.execute_guarded(now, user, body, FrameGuard::default())
+    }
+
+    /// [`Self::execute`] with the key and the `as_of` of its frame.
+    pub(super) fn execute_guarded(
+        &mut self,
+        now: Now,
+        user: &UserId,
+        body: Request,
+        guard: FrameGuard,
+    ) -> Result<Response, Error> {
+        let ChatRequest { action, about, .. } = parse(user, body)?.guarded(guard);
         let actor = Actor::User { user: user.clone(), session: None, epoch: None };
-        let reply = self.append(now, &Command { actor, action: action.ok_or(Error::Internal)? })?;
-        Ok(output::reply(reply, &about))
+        let reply = self.append(now, &Command { actor, action: action.ok_or(Error::Internal)? });
+
+        if let Some(key) = guard.key {
+            let has_events = self.entries.last().is_some_and(|entry| !entry.events.is_empty());
+            *self.effects.entry(key.0).or_default() += u32::from(reply.is_ok() && has_events);
+        }
+        Ok(output::reply(reply?, &about))
     }
 
     /// When housekeeping has work, in Unix milliseconds.

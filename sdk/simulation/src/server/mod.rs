@@ -8,6 +8,7 @@ mod socket;
 use std::{collections::BTreeMap, time::Duration};
 
 use im_core::{
+    requests::FrameGuard,
     resume_buffer::{Close, Owner, ResumeBuffer},
     wire::Codec,
 };
@@ -168,8 +169,8 @@ impl Server {
                     self.nodes[node].hub.detach(&session);
                 }
             }
-            ServerEvent::Propose { node, user, request, caller } => {
-                let response = self.log.execute(agenda.now(), &user, *request);
+            ServerEvent::Propose { node, user, request, guard, caller } => {
+                let response = self.log.execute_guarded(agenda.now(), &user, *request, guard);
                 let response = response.unwrap_or_else(|error| log::refusal(&error));
                 self.replicate(agenda, Some((node, caller, response)));
             }
@@ -235,7 +236,7 @@ impl Server {
             return Ok(());
         };
 
-        let pb::ClientFrame { rid, body } = Codec::Protobuf.decode(bytes)?;
+        let pb::ClientFrame { rid, key, as_of, body } = Codec::Protobuf.decode(bytes)?;
         match (socket.session.clone(), body) {
             (None, Some(Request::Connect(connect))) => self.connect(agenda, id, rid, &connect)?,
             (Some((session, _)), Some(Request::Ack(ack))) => session.acknowledge(ack.push),
@@ -243,7 +244,8 @@ impl Server {
                 session.put_answer(rid, Response::Done(pb::Done {}));
             }
             (Some((session, _)), Some(request)) => {
-                self.serve(agenda, Caller { socket: id, rid, fault: None }, &session, request)?;
+                let caller = Caller { socket: id, rid, fault: None };
+                self.serve(agenda, caller, &session, request, FrameGuard::read(&key, as_of)?)?;
             }
             (_, body) => return Err(Rule::NoError.broken(format!("out of place: {body:?}"))),
         }
@@ -286,6 +288,7 @@ impl Server {
         mut caller: Caller,
         session: &ResumeBuffer,
         mut request: Request,
+        guard: FrameGuard,
     ) -> Result<(), Violation> {
         let &Socket { device, node, .. } = &self.sockets[&caller.socket];
         let route = self.route(device);
@@ -308,7 +311,8 @@ impl Server {
         if parsed.action.is_some() {
             let delay_ms = self.nodes[node].delay(agenda, Stage::Propose);
             let request = Box::new(request);
-            agenda.for_server(delay_ms, ServerEvent::Propose { node, user, request, caller });
+            agenda
+                .for_server(delay_ms, ServerEvent::Propose { node, user, request, guard, caller });
         } else {
             let response = log::query(&self.nodes[node].rows, agenda.now(), &user, parsed);
             let response = response.unwrap_or_else(|error| log::refusal(&error));

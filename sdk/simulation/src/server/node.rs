@@ -10,6 +10,7 @@ use im_core::{
 };
 use proto::{
     im::{Answer, Query, QueryKind},
+    level::Level,
     store::Memory,
     time::LogTime,
 };
@@ -111,5 +112,6 @@ pub(super) fn connected(now: Now, session: &ResumeBuffer, resumed: bool) -> pb::
             ..pb::Limits::default()
         }),
         token_expires_at: 0,
+        feature_level: Level::MAX.0.into(),
     }
 }

@@ -22,6 +22,18 @@ fn a_lost_message_is_found() {
 }
 
 #[test]
+fn a_lost_change_is_found() {
+    let steps = [
+        Act(ADA, Send(PRIVATE)),
+        Wait(2_000),
+        Fail(ADA, Cut(1_000)),
+        Act(ADA, Edit(PRIVATE, 0)),
+        Fail(ADA, Kill(10)),
+    ];
+    assert_found(Defect::ForgetsChanges, Rule::NothingLost, &steps);
+}
+
+#[test]
 fn a_doubled_message_is_found() {
     let steps = [Fail(ADA, Doubt), Act(ADA, Send(PRIVATE)), Wait(100)];
     assert_found(Defect::ChangesCmid, Rule::NothingDoubled, &steps);

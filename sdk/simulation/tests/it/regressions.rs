@@ -175,3 +175,98 @@ fn a_lagging_node_does_not_take_a_read_receipt_back() {
         &[Fail(ADA, Move)],
     ]);
 }
+
+#[test]
+fn changes_that_wait_outlast_a_kill_and_a_reset() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Act(ADA, Send(PRIVATE)), Act(ADA, Open(PRIVATE))],
+        &[Act(BOB, Send(PRIVATE))],
+        &[
+            Fail(ADA, Cut(1_000)),
+            Act(ADA, Recall(PRIVATE, 1)),
+            Act(ADA, Edit(PRIVATE, 0)),
+            Act(ADA, React(PRIVATE, 0)),
+            Act(ADA, Pin(PRIVATE, 0)),
+            Act(ADA, Read(PRIVATE, 0)),
+            Act(ADA, Schedule(PRIVATE, 9_000)),
+            Fail(ADA, Kill(10)),
+            Fail(ADA, Reset),
+        ],
+    ]);
+}
+
+#[test]
+fn an_edit_whose_response_was_lost_does_not_undo_a_later_one() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Act(ADA_LAPTOP, Open(PRIVATE))],
+        &[Fail(ADA, LoseResponse), Act(ADA, Edit(PRIVATE, 0)), Wait(100), Fail(ADA, Cut(3_000))],
+        &[Act(ADA_LAPTOP, Edit(PRIVATE, 0))],
+    ]);
+}
+
+#[test]
+fn a_draft_whose_response_was_lost_does_not_replace_a_later_one() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Act(ADA_LAPTOP, Open(PRIVATE))],
+        &[Fail(ADA, LoseResponse), Act(ADA, WriteDraft(PRIVATE)), Wait(100), Fail(ADA, Cut(3_000))],
+        &[Act(ADA_LAPTOP, WriteDraft(PRIVATE))],
+    ]);
+}
+
+/// The frames of a script that passes.
+#[track_caller]
+fn frames_of(script: &[Step]) -> String {
+    let report = run(script, RunOptions { kill_at: None, trace: true });
+    assert_eq!(report.result, Ok(()));
+    report.trace.join("\n")
+}
+
+#[test]
+fn a_change_that_is_taken_back_and_a_schedule_that_is_cancelled_never_go_out() {
+    let frames = frames_of(&[
+        Act(ADA, Send(PRIVATE)),
+        Wait(2_000),
+        Fail(ADA, Cut(3_000)),
+        Wait(1),
+        Act(ADA, Recall(PRIVATE, 0)),
+        Act(ADA, TakeBack),
+        Act(ADA, Schedule(PRIVATE, 1_000)),
+        Act(ADA, CancelScheduled),
+    ]);
+
+    assert!(frames.contains(r#""scheduledCancel":"#), "{frames}");
+    assert!(!frames.contains(r#""withdraw":"#) && !frames.contains(r#""schedule":"#), "{frames}");
+}
+
+#[test]
+fn a_message_that_was_written_offline_does_not_read_what_came_meanwhile() {
+    let frames = frames_of(&[
+        Act(ADA, Open(PRIVATE)),
+        Act(BOB, Send(PRIVATE)),
+        Wait(2_000),
+        Fail(ADA, Cut(3_000)),
+        Act(ADA, Send(PRIVATE)),
+        Act(BOB, Send(PRIVATE)),
+    ]);
+    assert!(frames.contains(r#""senderRead":"1""#), "{frames}");
+}
+
+#[test]
+fn a_history_that_is_opened_at_an_old_message_or_reply_grows_on_both_sides() {
+    assert_passes(&[
+        &[Burst(OPEN, 70), Act(BOB, Open(OPEN))],
+        &[Act(BOB, Reply(OPEN, 0)), Act(BOB, Reply(OPEN, 0))],
+        &[Burst(OPEN, 120)],
+        &[Act(ADA, OpenAt(OPEN, 40)), Act(ADA, OpenAt(OPEN, 73))],
+        &[Act(ADA, OpenAt(OPEN, 40)); 12],
+    ]);
+}
+
+#[test]
+fn the_peers_reading_of_a_thread_shows() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Act(ADA, Open(PRIVATE)), Act(BOB, Open(PRIVATE))],
+        &[Act(ADA, Reply(PRIVATE, 0)), Act(ADA, ListThreads(PRIVATE))],
+        &[Act(BOB, ReadThread(PRIVATE, 0))],
+    ]);
+}
