@@ -1,11 +1,10 @@
-//! Import of friends, groups and messages. Each row succeeds or is refused independently; a refused
-//! row writes nothing. Imported messages and joins are history, so users are not notified of them.
-
-use alloc::collections::BTreeSet;
+//! Import of friends, groups and, in the form of feature levels below 5, messages. Each row
+//! succeeds or is refused independently; a refused row writes nothing. Imported messages and joins
+//! are history, so users are not notified of them.
 
 use proto::{
     im::{
-        ConversationId, Head, Message, Pair, Reject, Reply, Sequence,
+        ConversationId, Head, Message, MessageOptions, Pair, Reject, Reply, Sequence, UserId,
         command::{ImportedMessage, NewFriendship, OldGroup, Send},
         event::ImportResult,
         limit::{IMPORT_MAX, LABEL_BYTES_MAX},
@@ -13,6 +12,7 @@ use proto::{
         reject::Part,
     },
     level::Level,
+    store::Batch,
     time::LogTime,
 };
 
@@ -23,11 +23,16 @@ use crate::{
     key,
     message::{append_imported, open_private, private_head},
     relation,
-    tx::Tx,
+    tx::{self, Tx},
 };
 
 fn outcome(done: Result<ImportResult, Reject>) -> ImportResult {
     done.unwrap_or_else(ImportResult::Refused)
+}
+
+/// Keeps imports from bringing back what a person wrote who is being erased.
+pub fn mark_erased(user: &UserId, batch: &mut Batch) {
+    batch.put(key::erased(user).into_bytes(), tx::encode(&()));
 }
 
 /// Makes friends of pairs.
@@ -130,7 +135,12 @@ pub(crate) fn messages(
 }
 
 /// A user who had read everything has also read the imported messages, in the source system.
-fn read_by_both(tx: &mut Tx<'_>, conversation: &ConversationId, head: &Head, before: Sequence) {
+pub(crate) fn read_by_both(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &Head,
+    before: Sequence,
+) {
     let Some(pair) = conversation.pair() else { return };
     for user in [pair.low(), pair.high()] {
         let row = key::member(conversation, user);
@@ -159,12 +169,7 @@ fn message(
         Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
         None => {}
     }
-    let sender = || Reject::AccountNotFound { user: old.sender.clone() };
-    // The sender may have left the group or been deleted.
-    tx.account(&old.sender).ok_or_else(sender)?;
-    if conversation.pair().is_some_and(|pair| pair.other(&old.sender).is_none()) {
-        return Err(Reject::NotMember { user: old.sender.clone() });
-    }
+    check_author(tx, conversation, &old.sender)?;
     content::check(&old.content)?;
     content::check_options(&old.options)?;
     if old.options.thread.is_some() {
@@ -183,17 +188,11 @@ fn message(
         open_private(tx, pair, conversation, at)?;
         target.opens = None;
     }
-    let mut options = old.options.clone();
-    options.no_unread = true;
-    options.no_push = true;
-    options.ttl = None;
-    // Mentioned users have read it in the source system.
-    options.mentions = Mentions { all: false, users: BTreeSet::new() };
     let send = Send {
         conversation: conversation.clone(),
         key: old.key,
         content: old.content.clone(),
-        options,
+        options: as_history(&old.options),
     };
     let seq = append_imported(tx, &mut target.head, &old.sender, at, send);
     idempotency::remember(
@@ -205,4 +204,32 @@ fn message(
     );
     target.last_at = at;
     Ok(ImportResult::Placed { seq, known: false })
+}
+
+/// Refuses who cannot have written in a conversation. An author may have left the group or been
+/// deleted, but not erased.
+pub(crate) fn check_author(
+    tx: &Tx<'_>,
+    conversation: &ConversationId,
+    user: &UserId,
+) -> Result<(), Reject> {
+    let is_erased = || tx.level >= Level::RELEASE_0_4 && tx.has(&key::erased(user));
+    if tx.account(user).is_none() || is_erased() {
+        return Err(Reject::AccountNotFound { user: user.clone() });
+    }
+    if conversation.pair().is_some_and(|pair| pair.other(user).is_none()) {
+        return Err(Reject::NotMember { user: user.clone() });
+    }
+    Ok(())
+}
+
+/// The options of a message that everybody has read in the source system.
+pub(crate) fn as_history(options: &MessageOptions) -> MessageOptions {
+    MessageOptions {
+        no_unread: true,
+        no_push: true,
+        ttl: None,
+        mentions: Mentions::default(),
+        ..options.clone()
+    }
 }

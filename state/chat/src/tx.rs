@@ -200,6 +200,16 @@ impl<'a> Tx<'a> {
         self.events.push(event);
     }
 
+    /// What has happened so far.
+    pub(crate) fn events(&self) -> &[Event] {
+        &self.events
+    }
+
+    /// Takes back the events that nobody is to hear of.
+    pub(crate) fn retain_events(&mut self, is_kept: impl FnMut(&Event) -> bool) {
+        self.events.retain(is_kept);
+    }
+
     /// The account, in whatever state.
     pub(crate) fn account(&self, user: &UserId) -> Option<Account> {
         self.read(&key::account(user))

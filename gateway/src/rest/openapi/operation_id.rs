@@ -5,6 +5,7 @@
 /// Routes whose derived name would mislead.
 const NAMED: &[(&str, &str, &str)] = &[
     ("POST", "/v1/accounts", "signUp"),
+    ("POST", "/v1/accounts/{user}/export", "exportAccount"),
     ("GET", "/v1/account", "getOwnAccount"),
     ("PUT", "/v1/account/rules", "setOwnRules"),
     ("POST", "/v1/sessions", "logIn"),
@@ -13,6 +14,7 @@ const NAMED: &[(&str, &str, &str)] = &[
     ("DELETE", "/v1/sessions/current", "logOut"),
     ("POST", "/v1/conversations/{conversation}/messages", "sendToConversation"),
     ("POST", "/v1/messages", "sendMessage"),
+    ("POST", "/v1/import/dry-run", "dryRunImport"),
     ("PUT", "/v1/conversations/{conversation}/messages/{seq}", "editMessage"),
     ("PUT", "/v1/groups/{group}/mute", "muteGroup"),
     ("PUT", "/v1/groups/{group}/mutes/{user}", "muteGroupMember"),

@@ -17,7 +17,7 @@ const SECONDS_FROM: u64 = 100_000_000;
 const MICROS: RangeInclusive<u64> = 1_000_000_000_000_000..=4_999_999_999_999_999;
 const NANOS: RangeInclusive<u64> = 1_000_000_000_000_000_000..=4_999_999_999_999_999_999;
 /// Clocks may differ by so much.
-const AHEAD_MAX: Duration = Duration::from_hours(24);
+const AHEAD_MAX: Duration = Duration::from_secs(10);
 /// Shortest time that anything is done for.
 const LASTS_MIN: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_mins(1);
@@ -124,8 +124,8 @@ mod tests {
 
     #[test]
     fn what_was_does_not_lie_ahead() {
-        assert_eq!(past("at", NOW.0 + 60_000, NOW), Ok(LogTime(NOW.0 + 60_000)));
-        assert!(past("at", NOW.0 * 2, NOW).unwrap_err().to_string().contains("future"));
+        assert_eq!(past("at", NOW.0 + 2_000, NOW), Ok(LogTime(NOW.0 + 2_000)));
+        assert!(past("at", NOW.0 + 60_000, NOW).unwrap_err().to_string().contains("future"));
     }
 
     #[test]

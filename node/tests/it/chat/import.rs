@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::support::{assert_says, column, online, rows, string, table};
-use crate::harness::{Node, new_cmid, simulate, text};
+use super::support::{assert_says, column, online, rows, string, table, texts};
+use crate::harness::{Node, new_cmid, now_ms, simulate, text, until};
 
 /// In milliseconds since the Unix epoch.
 const LONG_AGO: u64 = 1_500_000_000_000;
@@ -59,7 +59,8 @@ fn a_message_whose_time_is_missing_or_in_seconds_is_refused_alone() {
         ]);
 
         let told = import(&node, MESSAGES, json!({ "messages": messages })).await["rows"].take();
-        assert_eq!(column(&told, "seq"), json!([null, "1", null, "2", null]));
+        assert_eq!(column(&told, "seq"), json!([null, "2", null, "4", null]));
+        assert_eq!(column(&told, "keptSeq"), json!(["1", null, "3", null, null]));
         let outcomes = json!(["refused", "created", "refused", "created", "refused"]);
         assert_eq!(column(&told, "outcome"), outcomes);
         assert_says(&told[0]["message"], "at: 1500000000 seems to be in seconds");
@@ -73,7 +74,7 @@ fn a_reply_finds_its_message_by_cmid_and_a_number_that_may_have_moved_is_left_ou
         let node = world.node(json!({})).await;
         let [ada, _] = node.enroll(["ada", "bob"]).await;
         let mut messages = [
-            old_message("ada", LONG_AGO, ""),
+            json!({ "sender": "ada", "at": LONG_AGO, "content": text("no cmid, so no place") }),
             old_message("ada", LONG_AGO + 1, "Lunch?"),
             old_message("ada", LONG_AGO + 2, "Did you quit?"),
             old_message("bob", LONG_AGO + 3, "Gladly"),
@@ -161,5 +162,107 @@ fn what_one_server_tells_is_taken_by_the_next() {
         renamed["name"] = "Ada B".into();
         backend.patch("/v1/profile?as=ada", renamed).ok().await;
         assert_eq!(profile().await["name"], "Ada B");
+    });
+}
+
+#[test]
+fn a_dry_run_says_what_the_import_then_does_and_changes_nothing() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let accounts = json!([{ "user": "ada" }, { "user": "bob" }, { "user": "no id" }]);
+        let groups = json!([{ "id": "club", "owner": "ada" }]);
+        let members = json!([{ "user": "bob" }, { "user": "bot" }]);
+        let messages = json!([
+            old_message("bob", LONG_AGO + 1, "one"),
+            old_message("bot", LONG_AGO + 2, "two"),
+            old_message("ada", LONG_AGO, "too early"),
+            old_message("ada", now_ms() + 3_600_000, "in an hour"),
+        ]);
+        let all = json!({
+            "accounts": accounts, "groups": groups, "group": "club", "members": members,
+            "conversation": "g:club", "messages": messages,
+        });
+
+        let tried = node.backend().post("/v1/import/dry-run", all.clone()).ok().await;
+        let names = json!([null, "AccountNotFound", "OutOfOrder", "MalformedRequest"]);
+        assert_eq!(column(&tried["messages"], "name"), names);
+        assert_says(&tried["messages"][3]["message"], "is in the future");
+        let alone = json!({ "conversation": "g:club", "messages": [messages[0]] });
+        let alone = node.backend().post("/v1/import/dry-run", alone).ok().await;
+        assert_eq!(alone["messages"][0]["name"], "GroupNotFound");
+        let flagged = node.backend().post("/v1/accounts/import?dryRun=true", all.clone()).await;
+        assert_says(&flagged.json["detail"], "POST /v1/import/dry-run");
+
+        let done = import(&node, "/v1/accounts", json!({ "accounts": accounts })).await;
+        assert_eq!(done["accounts"], tried["accounts"]);
+        for (path, list) in [
+            ("/v1/groups", "groups"),
+            ("/v1/groups/club/members", "members"),
+            ("/v1/conversations/g:club/messages", "messages"),
+        ] {
+            let done = import(&node, path, json!({ list: all[list] })).await;
+            let fields = ["outcome", "name", "seq", "keptSeq"];
+            assert_eq!(table(&done["rows"], &fields), table(&tried[list], &fields));
+        }
+        assert_eq!(node.user("ada").post("/v1/import/dry-run", all).await.status, 403);
+    });
+}
+
+#[test]
+fn an_import_is_complete_when_it_is_repeated_with_its_rows_mended() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        let mut mended = [0, 1, 2, 3, 4].map(|row| old_message("ada", LONG_AGO + row, "said"));
+        mended[1]["reactedBy"] = json!([{ "reaction": "+1", "users": ["bob"] }]);
+        mended[1]["pinned"] = true.into();
+        mended[2]["editedAt"] = (LONG_AGO + 9).into();
+        mended[3]["threadCmid"] = mended[1]["cmid"].clone();
+        let mut faulty = mended.clone();
+        faulty[1]["content"] = text(&"long ".repeat(4_000));
+        faulty[2]["at"] = (now_ms() + 3_600_000).into();
+        faulty[4]["content"] = "no object".into();
+
+        let first = import(&node, MESSAGES, json!({ "messages": faulty })).await["rows"].take();
+        assert_eq!(column(&first, "keptSeq"), json!([null, "2", "3", null, "5"]));
+        let second = import(&node, MESSAGES, json!({ "messages": mended })).await["rows"].take();
+        let outcomes = json!(["exists", "created", "created", "exists", "created"]);
+        assert_eq!(column(&second, "outcome"), outcomes);
+
+        let page = ada.get(MESSAGES).ok().await["messages"].take();
+        assert_eq!(texts(&page), json!(["said", "said", "said", "said", "said"]));
+        assert_eq!(column(&page, "options/thread"), json!([null, null, null, "2", null]));
+        assert_eq!(column(&page, "edits"), json!([null, null, 1, null, null]));
+        assert_eq!(
+            table(&page, &["pinned", "thread/replies", "reactions/+1"])[1],
+            json!([true, 1, 1])
+        );
+        let found = ada.get("/v1/search?words=said").ok().await;
+        assert_eq!(rows(&found["messages"]).len(), 5);
+    });
+}
+
+#[test]
+fn an_import_does_not_bring_back_a_person_who_was_erased() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        let messages =
+            [old_message("bob", LONG_AGO, "one"), old_message("bob", LONG_AGO + 1, "two")];
+        import(&node, MESSAGES, json!({ "messages": [messages[0]] })).await;
+        node.backend().delete("/v1/accounts/bob?erase=true").ok().await;
+        until("the erasure", async || {
+            let erasure = node.backend().get("/v1/erasures/bob").ok().await;
+            (erasure["state"] != "erasing").then_some(())
+        })
+        .await;
+
+        let account =
+            import(&node, "/v1/accounts", json!({ "accounts": [{ "user": "bob" }] })).await;
+        assert_eq!(account["accounts"][0]["outcome"], "refused");
+        let told = import(&node, MESSAGES, json!({ "messages": messages })).await;
+        assert_eq!(column(&told["rows"], "outcome"), json!(["exists", "refused"]));
+        let page = ada.get(MESSAGES).ok().await;
+        assert_eq!(column(&page["messages"], "content"), json!([null, null]));
     });
 }

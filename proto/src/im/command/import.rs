@@ -1,7 +1,12 @@
 //! Import records from another system, with their original timestamps. Future timestamps are capped
 //! at log time.
 
-use alloc::string::String;
+use alloc::{
+    boxed::Box,
+    collections::{BTreeMap, BTreeSet},
+    string::String,
+    vec::Vec,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +15,7 @@ use crate::{
     im::{
         group::Role,
         id::{ClientKey, GroupId, UserId},
-        message::{Content, MessageOptions},
+        message::{Content, Edit, MessageOptions},
     },
     time::LogTime,
 };
@@ -74,4 +79,47 @@ pub struct ImportedMessage {
     pub content: Content,
     /// How it travelled. It never counts as unread and has no end.
     pub options: MessageOptions,
+}
+
+/// A row of a conversation's history.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HistoryRow {
+    /// A message, and what happened to it.
+    Message(Box<ImportedMessage>, MessageExtras),
+    /// A message that could not be read. Its place is kept, as for one that is refused.
+    Unreadable {
+        /// Its key.
+        key: ClientKey,
+        /// Its time, or if that is unknown the next message's.
+        at: LogTime,
+    },
+}
+
+impl HistoryRow {
+    /// The message's key and time.
+    #[must_use]
+    pub fn key_and_time(&self) -> (ClientKey, LogTime) {
+        match self {
+            Self::Message(message, _) => (message.key, message.at),
+            Self::Unreadable { key, at } => (*key, *at),
+        }
+    }
+
+    /// How many earlier forms and users' reactions it has.
+    #[must_use]
+    pub fn extras_count(&self) -> usize {
+        let Self::Message(_, extras) = self else { return 0 };
+        extras.earlier_forms.len() + extras.reactions.values().map(BTreeSet::len).sum::<usize>()
+    }
+}
+
+/// What happened to an imported message after it was sent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageExtras {
+    /// What it held before each edit, the oldest first.
+    pub earlier_forms: Vec<Edit>,
+    /// Who gave each reaction.
+    pub reactions: BTreeMap<String, BTreeSet<UserId>>,
+    /// Whether it is pinned.
+    pub pinned: bool,
 }

@@ -1,16 +1,17 @@
 //! Import of groups and their members. It is history, so no system messages are posted.
 
-use alloc::vec::Vec;
+use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        Event, Member, Reject, Reply, Role, Sequence,
+        ConversationId, Event, Group, Member, Message, Reject, Reply, Role, Sequence, UserId,
         command::{NewMember, OldGroup},
         event::ImportResult,
         limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
         reject::{LimitKind, Part},
     },
     level::Level,
+    time::LogTime,
 };
 
 use super::{GroupContext, create, join};
@@ -19,9 +20,11 @@ use crate::{actor::VerifiedActor, check, key, tx::Tx};
 /// Makes a group as it was, unless there is one of that id.
 pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
     if let Some(group) = tx.read(&key::group(&old.group)) {
-        let taken = || Reject::GroupExists { group: old.group.clone() };
-        let exists = group.dismissed_at.is_none() || tx.level < Level::JOBS;
-        return if exists { Ok(ImportResult::Exists) } else { Err(taken()) };
+        if group.dismissed_at.is_some() && tx.level >= Level::JOBS {
+            return Err(Reject::GroupExists { group: old.group.clone() });
+        }
+        let is_repeated = tx.level >= Level::RELEASE_0_4 && is_unused_import(tx, &group, old);
+        return if is_repeated { complete(tx, old) } else { Ok(ImportResult::Exists) };
     }
     let asker = VerifiedActor::backend_for(tx, &old.owner)?;
     let created_at = tx.past(old.created_at);
@@ -30,22 +33,60 @@ pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResu
     let mut open = create::create_with_owner(tx, &asker, &old.group, &old.new, owned_since)?;
     open.group.created_at = created_at;
     open.head.said_at = created_at;
+    let failed = admit_first_members(tx, &mut open, old);
+    open.save(tx);
+    Ok(if failed.is_empty() { ImportResult::Created } else { ImportResult::Without { failed } })
+}
+
+/// Whether a group was made by this row, and has got only imported messages since.
+fn is_unused_import(tx: &Tx<'_>, group: &Group, old: &OldGroup) -> bool {
+    let is_same = group.key == old.new.key
+        && group.owner.as_ref() == Some(&old.owner)
+        && (old.created_at == LogTime(0) || old.created_at == group.created_at);
+    let conversation = ConversationId::Group(old.group.clone());
+    let last = tx.read(&key::head(&conversation)).map(|head| head.head).unwrap_or_default();
+    let is_imported = |message: Message| message.options.no_unread;
+    is_same
+        && (last == Sequence(0)
+            || tx.read(&key::message(&conversation, last)).is_some_and(is_imported))
+}
+
+/// Adds the members that an earlier import of the group could not.
+fn complete(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
+    let asker = VerifiedActor::backend();
+    let mut open = GroupContext::new(tx, &asker, &old.group)?;
+    // They see all messages, as they would have if the first import had added them.
+    let open_history = core::mem::replace(&mut open.group.rules.open_history, true);
+    let failed = admit_first_members(tx, &mut open, old);
+    open.group.rules.open_history = open_history;
+    open.save(tx);
+    Ok(if failed.is_empty() {
+        ImportResult::Exists
+    } else {
+        ImportResult::ExistsWithout { failed }
+    })
+}
+
+/// Returns those who could not be added.
+fn admit_first_members(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    old: &OldGroup,
+) -> Vec<(UserId, Reject)> {
     let new = |user| NewMember {
         user,
         role: Role::Member,
-        card: alloc::string::String::new(),
-        joined_at: created_at,
-        muted_until: proto::time::LogTime(0),
+        card: String::new(),
+        joined_at: open.group.created_at,
+        muted_until: LogTime(0),
     };
     let members: Vec<NewMember> = old.new.members.iter().cloned().map(new).collect();
-    let outcomes = admit(tx, &mut open, &members);
-    open.save(tx);
+    let outcomes = admit(tx, open, &members);
     let failed = members.into_iter().zip(outcomes).filter_map(|(new, outcome)| match outcome {
         ImportResult::Refused(reject) => Some((new.user, reject)),
         _ => None,
     });
-    let failed: Vec<_> = failed.collect();
-    Ok(if failed.is_empty() { ImportResult::Created } else { ImportResult::Without { failed } })
+    failed.collect()
 }
 
 /// Brings members in as they were.

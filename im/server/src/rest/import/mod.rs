@@ -1,5 +1,11 @@
-//! Bulk import from another system: friends, groups, members. Accounts are imported in `accounts`,
-//! messages in `history`.
+//! Bulk import from another system: friends, groups, members. Accounts are imported in
+//! `rest::accounts`, messages in `history`.
+
+mod dry_run;
+mod history;
+mod importer;
+mod message_row;
+mod rows;
 
 use axum::{
     Router,
@@ -7,7 +13,6 @@ use axum::{
     response::Response,
     routing::post,
 };
-use bytes::Bytes;
 use im_core::{
     requests::{self, output::member_failed, time},
     wire::{normalise::IgnoredKeys, pb},
@@ -18,24 +23,21 @@ use platform_http::{
 };
 use proto::{
     im::{
-        Command, Reply,
         command::{Action, GroupAction, NewFriendship, NewGroup, NewMember, OldGroup},
         event::ImportResult,
         group::{Announcement, GroupInfo},
-        id::ClientKey,
+        id::{ClientKey, GroupId},
         limit::IMPORT_MAX,
     },
     time::LogTime,
 };
 
-use super::{
-    handle::{Row, Rows, rows},
-    history,
+use self::rows::Row;
+pub(super) use self::{
+    importer::Importer,
+    rows::{ImportBody, Rows},
 };
 use crate::Chat;
-
-/// Rows in one command: short enough that those who chat meanwhile do not wait for it.
-pub(super) const STEP: usize = 100;
 
 const fn extra(path: &'static str, request: &'static str, summary: &'static str) -> Operation {
     Operation::new(("POST", path), Some(request), "Imported", summary)
@@ -62,6 +64,12 @@ pub(super) const OPERATIONS: &[Operation] = &[
         "MessagesImport",
         "Appends up to 500 messages with their original time and sender. They are neither unread nor pushed. Back ends only.",
     ),
+    Operation::new(
+        ("POST", "/v1/import/dry-run"),
+        Some(dry_run::REQUEST),
+        "ImportDryRunResult",
+        "Returns the result that each row of an import would have, and changes nothing. Back ends only.",
+    ),
 ];
 
 pub(super) fn router() -> Router<Chat> {
@@ -70,14 +78,15 @@ pub(super) fn router() -> Router<Chat> {
         .route("/v1/groups/import", post(groups))
         .route("/v1/groups/{group}/members/import", post(members))
         .route("/v1/conversations/{conversation}/messages/import", post(messages))
+        .route("/v1/import/dry-run", post(dry_run::dry_run))
 }
 
 /// Imports rows in batches, in order; an invalid row does not fail the others.
 async fn import_rows<T>(
-    chat: &Chat,
-    Rows { rows, passed }: Rows<T>,
+    importer: &mut Importer<'_>,
+    Rows { rows, ignored }: Rows<T>,
     step: impl Fn(Vec<T>) -> Action,
-) -> Result<Bytes, Error> {
+) -> Result<Vec<pb::ImportedRow>, Error> {
     let mut results = Vec::with_capacity(rows.len());
     let mut good = Vec::new();
     for row in rows {
@@ -89,21 +98,21 @@ async fn import_rows<T>(
             Err(error) => results.push(Some(refused(&error))),
         }
     }
-    let outcomes = in_batches(chat, good, step).await?;
+    let outcomes = importer.in_batches(good, step).await?;
     let mut outcomes = outcomes.iter().map(outcome);
     let rows =
         results.into_iter().map(|results| results.or_else(|| outcomes.next()).unwrap_or_default());
-    import_response(rows.collect(), &passed)
+    Ok(with_ignored(rows.collect(), &ignored))
 }
 
-/// The answer, which also says what was ignored in rows that came in.
-fn import_response(mut rows: Vec<pb::ImportedRow>, passed: &[IgnoredKeys]) -> Result<Bytes, Error> {
-    for (row, passed) in rows.iter_mut().zip(passed) {
+/// Has the results also say what was ignored in rows that came in.
+fn with_ignored(mut rows: Vec<pb::ImportedRow>, ignored: &[IgnoredKeys]) -> Vec<pb::ImportedRow> {
+    for (row, ignored) in rows.iter_mut().zip(ignored) {
         if row.outcome == "created" {
-            note(&mut row.message, passed);
+            note(&mut row.message, ignored);
         }
     }
-    encode(&pb::Imported { rows })
+    rows
 }
 
 /// Adds what was ignored in a row to what is said of it.
@@ -114,24 +123,7 @@ pub(super) fn note(message: &mut String, passed: &IgnoredKeys) {
     }
 }
 
-/// Imports valid rows, with one command per batch.
-pub(super) async fn in_batches<T>(
-    chat: &Chat,
-    rows: Vec<T>,
-    step: impl Fn(Vec<T>) -> Action,
-) -> Result<Vec<ImportResult>, Error> {
-    let mut outcomes = Vec::with_capacity(rows.len());
-    let mut left = rows.into_iter().peekable();
-    while left.peek().is_some() {
-        let action = step(left.by_ref().take(STEP).collect());
-        let reply = chat.change(Command { actor: Chat::by_backend(None), action }).await?;
-        let Reply::Imported(done) = reply else { return Err(Error::Internal) };
-        outcomes.extend(done);
-    }
-    Ok(outcomes)
-}
-
-pub(super) fn refused(error: &Error) -> pb::ImportedRow {
+fn refused(error: &Error) -> pb::ImportedRow {
     let code = error.code();
     pb::ImportedRow {
         outcome: "refused".to_owned(),
@@ -142,7 +134,7 @@ pub(super) fn refused(error: &Error) -> pb::ImportedRow {
     }
 }
 
-pub(super) fn outcome(imported: &ImportResult) -> pb::ImportedRow {
+fn outcome(imported: &ImportResult) -> pb::ImportedRow {
     let done =
         |outcome: &str| pb::ImportedRow { outcome: outcome.to_owned(), ..Default::default() };
     match imported {
@@ -152,22 +144,36 @@ pub(super) fn outcome(imported: &ImportResult) -> pb::ImportedRow {
         ImportResult::Placed { seq, known } => {
             pb::ImportedRow { seq: Some(seq.0), ..done(if *known { "exists" } else { "created" }) }
         }
-        ImportResult::Without { failed } => pb::ImportedRow {
-            message: format!("{} of its members are not in it: see failed", failed.len()),
-            failed: failed.iter().map(|(user, reject)| member_failed(user, reject)).collect(),
-            ..done("created")
-        },
+        ImportResult::RefusedInPlace { seq, reject } => {
+            pb::ImportedRow { kept_seq: Some(seq.0), ..refused(&Error::Rejected(reject.clone())) }
+        }
+        ImportResult::Without { failed } | ImportResult::ExistsWithout { failed } => {
+            let is_new = matches!(imported, ImportResult::Without { .. });
+            pb::ImportedRow {
+                message: format!("{} of its members are not in it: see failed", failed.len()),
+                failed: failed.iter().map(|(user, reject)| member_failed(user, reject)).collect(),
+                ..done(if is_new { "created" } else { "exists" })
+            }
+        }
     }
 }
 
 async fn friends(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
-        let now = chat.shared.clock.now();
-        let given = rows(&chat, request, ("FriendsImport", "friends")).await?;
-        let rows = given.map(|row| friendship(row, now));
-        import_rows(&chat, rows, |friends| Action::ImportFriends { friends }).await
+        let mut body = ImportBody::read(&chat, request, "FriendsImport", &["friends"]).await?;
+        let rows = import_friends(&mut Importer::new(&chat), &mut body).await?;
+        encode(&pb::Imported { rows })
     };
     respond(Box::pin(answer).await)
+}
+
+async fn import_friends(
+    importer: &mut Importer<'_>,
+    body: &mut ImportBody,
+) -> Result<Vec<pb::ImportedRow>, Error> {
+    let now = importer.chat.shared.clock.now();
+    let rows = body.take("friends")?.map(|row| friendship(row, now));
+    import_rows(importer, rows, |friends| Action::ImportFriends { friends }).await
 }
 
 fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
@@ -183,18 +189,26 @@ fn friendship(one: pb::FriendshipImport, now: LogTime) -> Row<NewFriendship> {
 
 async fn groups(State(chat): State<Chat>, request: Request) -> Response {
     let answer = async {
-        let now = chat.shared.clock.now();
-        let given: Rows<pb::GroupImport> = rows(&chat, request, ("GroupsImport", "groups")).await?;
-        if given.rows.iter().flatten().map(|group| group.members.len() + 1).sum::<usize>()
-            > IMPORT_MAX
-        {
-            let what = "groups and members of one request";
-            return Err(Error::TooMany { what, limit: IMPORT_MAX });
-        }
-        let rows = given.map(|row| group(row, now));
-        import_rows(&chat, rows, |groups| Action::ImportGroups { groups }).await
+        let mut body = ImportBody::read(&chat, request, "GroupsImport", &["groups"]).await?;
+        let rows = import_groups(&mut Importer::new(&chat), &mut body).await?;
+        encode(&pb::Imported { rows })
     };
     respond(Box::pin(answer).await)
+}
+
+async fn import_groups(
+    importer: &mut Importer<'_>,
+    body: &mut ImportBody,
+) -> Result<Vec<pb::ImportedRow>, Error> {
+    let now = importer.chat.shared.clock.now();
+    let given: Rows<pb::GroupImport> = body.take("groups")?;
+    let count: usize = given.rows.iter().flatten().map(|group| group.members.len() + 1).sum();
+    if count > IMPORT_MAX {
+        let what = "groups and members of one request";
+        return Err(Error::TooMany { what, limit: IMPORT_MAX });
+    }
+    let rows = given.map(|row| group(row, now));
+    import_rows(importer, rows, |groups| Action::ImportGroups { groups }).await
 }
 
 fn group(one: pb::GroupImport, now: LogTime) -> Row<OldGroup> {
@@ -231,17 +245,24 @@ async fn members(
     request: Request,
 ) -> Response {
     let answer = async {
-        let now = chat.shared.clock.now();
-        let given = rows(&chat, request, ("MembersImport", "members")).await?;
+        let mut body = ImportBody::read(&chat, request, "MembersImport", &["members"]).await?;
         let group = requests::group_id(&group)?;
-        let rows = given.map(|row| member(row, now));
-        let step = |members| {
-            let action = GroupAction::Import { members };
-            Action::Group { group: group.clone(), action }
-        };
-        import_rows(&chat, rows, step).await
+        let rows = import_members(&mut Importer::new(&chat), &group, &mut body).await?;
+        encode(&pb::Imported { rows })
     };
     respond(Box::pin(answer).await)
+}
+
+async fn import_members(
+    importer: &mut Importer<'_>,
+    group: &GroupId,
+    body: &mut ImportBody,
+) -> Result<Vec<pb::ImportedRow>, Error> {
+    let now = importer.chat.shared.clock.now();
+    let rows = body.take("members")?.map(|row| member(row, now));
+    let step =
+        |members| Action::Group { group: group.clone(), action: GroupAction::Import { members } };
+    import_rows(importer, rows, step).await
 }
 
 fn member(one: pb::MemberImport, now: LogTime) -> Row<NewMember> {
@@ -261,10 +282,11 @@ async fn messages(
     request: Request,
 ) -> Response {
     let answer = async {
-        let given = rows(&chat, request, ("MessagesImport", "messages")).await?;
+        let mut body = ImportBody::read(&chat, request, "MessagesImport", &["messages"]).await?;
         let conversation = requests::conversation(&conversation)?;
-        let rows = history::import_messages(&chat, &conversation, given.rows).await?;
-        import_response(rows, &given.passed)
+        let mut importer = Importer::new(&chat);
+        let rows = history::import_messages(&mut importer, &conversation, &mut body).await?;
+        encode(&pb::Imported { rows })
     };
     respond(Box::pin(answer).await)
 }

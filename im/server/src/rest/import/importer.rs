@@ -1,0 +1,71 @@
+//! Where the commands of an import go: into the log, or for a dry run into memory.
+
+use platform_http::Error;
+use proto::{
+    im::{Action, Command, Reply, event::ImportResult},
+    store::Batch,
+};
+
+use crate::Chat;
+
+/// Rows in one command: short enough that those who chat meanwhile do not wait for it.
+pub(super) const STEP: usize = 100;
+
+/// Runs the commands of one request.
+pub(crate) struct Importer<'a> {
+    pub(crate) chat: &'a Chat,
+    /// In a dry run, what its commands would have written so far.
+    rehearsed: Option<Batch>,
+}
+
+impl<'a> Importer<'a> {
+    pub(crate) const fn new(chat: &'a Chat) -> Self {
+        Self { chat, rehearsed: None }
+    }
+
+    /// Applies the same rules to this node's rows, and keeps the changes to itself.
+    pub(super) const fn dry_run(chat: &'a Chat) -> Self {
+        Self { chat, rehearsed: Some(Batch::new()) }
+    }
+
+    /// Imports valid rows, with one command per batch.
+    pub(crate) async fn in_batches<T>(
+        &mut self,
+        rows: Vec<T>,
+        action: impl Fn(Vec<T>) -> Action,
+    ) -> Result<Vec<ImportResult>, Error> {
+        let mut results = Vec::with_capacity(rows.len());
+        let mut left = rows.into_iter().peekable();
+        while left.peek().is_some() {
+            let batch: Vec<T> = left.by_ref().take(STEP).collect();
+            let count = batch.len();
+            let command = Command { actor: Chat::by_backend(None), action: action(batch) };
+            let Reply::Imported(done) = self.run(command, count).await? else {
+                return Err(Error::Internal);
+            };
+            results.extend(done);
+        }
+        Ok(results)
+    }
+
+    async fn run(&mut self, command: Command, rows: usize) -> Result<Reply, Error> {
+        let Some(mut batch) = self.rehearsed.as_mut().map(std::mem::take) else {
+            return self.chat.change(command).await;
+        };
+
+        let log = &self.chat.shared.log;
+        let now = log.log_time();
+        let level = log.level();
+        let rehearsal = log.read(move |view| {
+            let output = state_chat::apply_at_level(view, now, level, &command, &mut batch);
+            (output, batch)
+        });
+        let (output, batch) = rehearsal.await?;
+        self.rehearsed = Some(batch);
+        // What would fail a whole request, such as a missing group, is said of each of its rows.
+        Ok(output.map_or_else(
+            |reject| Reply::Imported(vec![ImportResult::Refused(reject); rows]),
+            |output| output.reply,
+        ))
+    }
+}

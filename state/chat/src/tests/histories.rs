@@ -1,0 +1,242 @@
+//! Tests of importing a conversation's history, and of repeating that.
+
+use alloc::{boxed::Box, string::String, vec, vec::Vec};
+
+use proto::{
+    im::{
+        Action, Answer, Body, Content, ConversationId, Event, GroupKind, MessageOptions, QueryKind,
+        Reject, Reply, Sequence, Settings,
+        command::{
+            AccountAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras, NewGroup,
+            OldGroup,
+        },
+        event::ImportResult,
+        group::GroupInfo,
+        limit::KEYS_KEPT,
+        message::{Edit, RemovalReason},
+    },
+    store::Batch,
+    time::LogTime,
+};
+
+use super::make::{
+    BACKEND, START, World, between, create, group, key, of_group, text, user, users,
+};
+
+const DAY_MS: u64 = 86_400_000;
+
+const fn day(number: u8) -> LogTime {
+    LogTime(START.0 - 300 * DAY_MS + number as u64 * DAY_MS)
+}
+
+/// The row of a day, whose number is also its key.
+fn row_with(number: u8, sender: &str, thread: Option<u64>, extras: MessageExtras) -> HistoryRow {
+    let message = ImportedMessage {
+        sender: user(sender),
+        key: key(number),
+        at: day(number),
+        content: text(&alloc::format!("{number}")),
+        options: MessageOptions { thread: thread.map(Sequence), ..MessageOptions::default() },
+    };
+    HistoryRow::Message(Box::new(message), extras)
+}
+
+fn row(number: u8, sender: &str) -> HistoryRow {
+    row_with(number, sender, None, MessageExtras::default())
+}
+
+fn reply(number: u8, sender: &str, root: u64) -> HistoryRow {
+    row_with(number, sender, Some(root), MessageExtras::default())
+}
+
+fn import_club(world: &mut World) -> ImportResult {
+    let new = NewGroup {
+        key: key(0),
+        kind: GroupKind::Public,
+        info: GroupInfo::default(),
+        rules: None,
+        members: users(["bob", "late"]),
+    };
+    let groups =
+        vec![OldGroup { group: group("club"), owner: user("ada"), new, created_at: day(0) }];
+    match world.act(BACKEND, Action::ImportGroups { groups }) {
+        Ok(Reply::Imported(mut results)) => results.remove(0),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn club() -> (World, ConversationId) {
+    let mut world = World::of(["ada", "bob"]);
+    import_club(&mut world);
+    world.events.clear();
+    (world, of_group("club"))
+}
+
+/// Each result as a sign and a number: `+` created, `=` exists, `?` has its place, `!` has none.
+fn import(world: &mut World, conversation: &ConversationId, rows: &[HistoryRow]) -> String {
+    let action = Action::ImportHistory { conversation: conversation.clone(), rows: rows.to_vec() };
+    let Ok(Reply::Imported(results)) = world.act(BACKEND, action) else { panic!("refused") };
+    let sign = |result: &ImportResult| match result {
+        ImportResult::Placed { seq, known: false } => alloc::format!("+{}", seq.0),
+        ImportResult::Placed { seq, known: true } => alloc::format!("={}", seq.0),
+        ImportResult::RefusedInPlace { seq, .. } => alloc::format!("?{}", seq.0),
+        _ => "!".into(),
+    };
+    results.iter().map(sign).collect::<Vec<_>>().join(" ")
+}
+
+fn texts(world: &World, viewer: &str, conversation: &ConversationId) -> Vec<String> {
+    let words = |message: proto::im::Message| match message.body {
+        Body::Content(Content::Text { text }) => Some(text),
+        _ => None,
+    };
+    world.history(Some(viewer), conversation).into_iter().filter_map(words).collect()
+}
+
+fn outlive_keys(world: &mut World) {
+    world.later(3 * u64::try_from(KEYS_KEPT.as_millis()).unwrap());
+    world.keep_house();
+}
+
+#[test]
+fn a_refused_message_takes_its_place_later_even_in_a_conversation_that_is_in_use() {
+    let (mut world, talk) = club();
+    let first = [row(1, "bot"), row(2, "ada"), row(3, "bot")];
+    assert_eq!(import(&mut world, &talk, &first), "?1 +2 ?3");
+    assert_eq!(import(&mut world, &talk, &[row(4, "bob")]), "+4");
+    assert_eq!(import(&mut world, &talk, &first), "?1 =2 ?3");
+    world.say("bob", &talk, "new").unwrap();
+    outlive_keys(&mut world);
+
+    world.run(&create("bot")).unwrap();
+    assert_eq!(import(&mut world, &talk, &first), "+1 =2 +3");
+    assert_eq!(texts(&world, "ada", &talk), ["1", "2", "3", "4", "new"]);
+    assert_eq!(world.unread("ada", &talk), 1);
+    assert!(world.message(&talk, 1).revision > 0, "devices that have its place must fetch it");
+}
+
+#[test]
+fn a_row_whose_time_was_wrong_has_its_place_before_the_next() {
+    let (mut world, talk) = club();
+    let unreadable = |number| HistoryRow::Unreadable { key: key(number), at: day(4) };
+    let first = [row(1, "ada"), unreadable(2), unreadable(3), row(4, "ada")];
+    assert_eq!(import(&mut world, &talk, &first), "+1 ?2 ?3 +4");
+    assert_eq!(import(&mut world, &talk, &[row(3, "ada")]), "?3", "it would pass the place before");
+
+    let mended = [1, 2, 3, 4].map(|number| row(number, "ada"));
+    assert_eq!(import(&mut world, &talk, &mended), "=1 +2 +3 =4");
+    assert_eq!(world.message(&talk, 2).at, day(2));
+}
+
+#[test]
+fn a_row_that_is_too_early_gets_no_place_and_places_open_no_conversation() {
+    let (mut world, talk) = club();
+    assert_eq!(import(&mut world, &talk, &[row(5, "ada"), row(2, "ada"), row(3, "bot")]), "+1 ! !");
+
+    let private = between("ada", "bob");
+    assert_eq!(import(&mut world, &private, &[row(1, "bot")]), "!");
+    let view = world.ask(Some("ada"), QueryKind::Conversation(user("ada"), private.clone()));
+    assert_eq!(view, Err(Reject::ConversationNotFound));
+    assert_eq!(import(&mut world, &private, &[row(1, "bot"), row(2, "bob")]), "?1 +2");
+    assert_eq!(world.view("ada", &private).member.read, Sequence(2));
+}
+
+#[test]
+fn a_thread_is_whole_after_its_root_and_a_reply_in_its_middle_came_late() {
+    let (mut world, talk) = club();
+    let rows = [row(1, "bot"), reply(2, "ada", 1), reply(3, "bot", 1), reply(4, "bob", 1)];
+    assert_eq!(import(&mut world, &talk, &rows), "?1 +2 ?3 +4");
+    assert_eq!(import(&mut world, &talk, &[reply(5, "bot", 1)]), "?5");
+    let in_thread = MessageOptions { thread: Some(Sequence(1)), ..MessageOptions::default() };
+    for words in ["deleted", "new"] {
+        world.send_all("bob", &talk, text(words), in_thread.clone()).unwrap();
+    }
+    let delete = MessageAction::Withdraw { how: RemovalReason::Deleted };
+    world.on_message("bob", &talk, 6, delete).unwrap();
+
+    world.run(&create("bot")).unwrap();
+    assert_eq!(import(&mut world, &talk, &rows), "+1 =2 +3 =4");
+    assert_eq!(import(&mut world, &talk, &[reply(5, "bot", 1)]), "+5");
+    let summary = world.message(&talk, 1).thread.unwrap();
+    assert_eq!((summary.replies, summary.last_seq), (5, Sequence(7)));
+    assert_eq!(world.view("ada", &talk).thread_unread, 1);
+}
+
+#[test]
+fn edits_reactions_and_pins_come_with_their_message_or_not_at_all_and_tell_nobody() {
+    let (mut world, talk) = club();
+    let form = Edit { content: text("first"), until: day(2) };
+    let extras = MessageExtras {
+        earlier_forms: vec![form.clone()],
+        reactions: [("+1".into(), users(["bob", "late"]))].into(),
+        pinned: true,
+    };
+    let rows = [row_with(1, "ada", None, extras)];
+    assert_eq!(import(&mut world, &talk, &rows), "?1");
+    assert_eq!(world.ask(None, QueryKind::Pins(talk.clone())), Ok(Answer::Pins(vec![])));
+
+    world.run(&create("late")).unwrap();
+    assert_eq!(import(&mut world, &talk, &rows), "+1");
+    let message = world.message(&talk, 1);
+    assert_eq!(
+        (message.edited_at, message.reactions["+1"], message.pinned),
+        (Some(day(2)), 2, true)
+    );
+    let edits = world.ask(None, QueryKind::Edits(talk, Sequence(1)));
+    assert_eq!(edits, Ok(Answer::Edits(vec![form])));
+    assert!(world.events.iter().all(|event| matches!(event, Event::Changed { .. })));
+}
+
+#[test]
+fn an_import_brings_back_neither_a_removed_message_nor_an_erased_person() {
+    let (mut world, talk) = club();
+    assert_eq!(import(&mut world, &talk, &[row(1, "ada")]), "+1");
+    let action = MessageAction::Withdraw { how: RemovalReason::Deleted };
+    world.on_message("ada", &talk, 1, action).unwrap();
+    world.account("bob", AccountAction::Delete).unwrap();
+    outlive_keys(&mut world);
+    assert_eq!(import(&mut world, &talk, &[row(1, "ada"), row(2, "bob")]), "=1 +2");
+
+    let mut batch = Batch::new();
+    crate::mark_erased(&user("bob"), &mut batch);
+    world.rows.write(batch);
+    let liked =
+        MessageExtras { reactions: [("+1".into(), users(["bob"]))].into(), ..Default::default() };
+    assert_eq!(
+        import(&mut world, &talk, &[row(3, "bob"), row_with(4, "ada", None, liked)]),
+        "?3 +4"
+    );
+    assert_eq!(texts(&world, "ada", &talk), ["2", "4"]);
+    assert!(world.message(&talk, 4).reactions.is_empty());
+}
+
+#[test]
+fn a_reply_whose_root_is_past_retention_is_an_ordinary_message() {
+    let (mut world, talk) = club();
+    let retention = Some(core::time::Duration::from_millis(200 * DAY_MS));
+    world.act(BACKEND, Action::Configure(Settings { retention, ..Settings::default() })).unwrap();
+    assert_eq!(import(&mut world, &talk, &[row(1, "ada"), row(2, "bot")]), "+1 ?2");
+    world.keep_house();
+
+    assert_eq!(import(&mut world, &talk, &[reply(200, "bob", 1)]), "+3");
+    assert_eq!(world.message(&talk, 3).options.thread, None);
+}
+
+#[test]
+fn a_repeated_group_gets_its_missing_members_until_it_is_used() {
+    for is_used in [false, true] {
+        let (mut world, talk) = club();
+        import(&mut world, &talk, &[row(1, "ada")]);
+        assert!(matches!(import_club(&mut world), ImportResult::ExistsWithout { .. }));
+        if is_used {
+            world.say("ada", &talk, "new").unwrap();
+        }
+
+        world.run(&create("late")).unwrap();
+        assert_eq!(import_club(&mut world), ImportResult::Exists);
+        assert_eq!(world.view("ada", &talk).head.members, if is_used { 2 } else { 3 });
+        if !is_used {
+            assert_eq!(texts(&world, "late", &talk), ["1"]);
+        }
+    }
+}
