@@ -6,7 +6,7 @@ use core::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    id::{ClientKey, Sequence, UserId},
+    id::{ClientKey, GroupId, Sequence, UserId},
     limit::{COMMUNITY_MEMBERS_MAX, MEMBERS_MAX},
 };
 use crate::time::LogTime;
@@ -112,6 +112,17 @@ pub struct Group {
     pub info: GroupInfo,
     /// What its owner decided.
     pub rules: GroupRules,
+}
+
+/// What makes a group a channel of a community.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Channel {
+    /// The community.
+    pub community: GroupId,
+    /// Only those members of the community are in it who were invited.
+    pub is_private: bool,
+    /// Only administrators may write here, even while the community is not muted.
+    pub is_muted: bool,
 }
 
 /// A group's profile.

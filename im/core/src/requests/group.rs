@@ -3,12 +3,12 @@
 use platform_http::Error;
 use proto::{
     im::{
-        command::{Action, GroupAction, GroupChange, GroupRulesChange, NewGroup},
+        command::{Action, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup},
         group::{
             Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
             Member, Role,
         },
-        id::{GroupId, UserId},
+        id::{ClientKey, GroupId, UserId},
         query::{GroupView, QueryKind},
     },
     time::LogTime,
@@ -23,11 +23,13 @@ use crate::wire::pb::{self, client_frame::Body};
 pub(super) fn read(body: Body, asker: &RequestActor<'_>) -> Read {
     match body {
         Body::GroupCreate(create) => read_create(create, asker),
+        Body::ChannelCreate(create) => read_channel_create(create, asker),
         Body::GroupGet(_)
         | Body::GroupJoinList(_)
         | Body::GroupBanList(_)
         | Body::GroupMemberList(_)
         | Body::GroupAttributesGet(_)
+        | Body::ChannelList(_)
         | Body::GroupCountersGet(_) => question(body),
         Body::GroupInvite(_)
         | Body::GroupLeave(_)
@@ -49,12 +51,7 @@ fn on(group: &str, action: GroupAction) -> Read {
 fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
     let kind = read_kind(known("kind", create.kind)?);
     let key = text::key_or(&create.key, asker.key)?;
-    let group = if create.id.is_empty() {
-        let minted = format!("{key}");
-        text::group(&minted)?
-    } else {
-        text::id("id", &create.id)?
-    };
+    let group = new_id(&create.id, key)?;
     let new = NewGroup {
         key,
         kind,
@@ -71,6 +68,35 @@ fn read_create(create: pb::GroupCreate, asker: &RequestActor<'_>) -> Read {
     let action = GroupAction::Create(Box::new(new));
     let asked = ChatRequest::change(Action::Group { group: group.clone(), action });
     Ok(asked.then(QueryKind::Group(group)))
+}
+
+fn read_channel_create(create: pb::ChannelCreate, asker: &RequestActor<'_>) -> Read {
+    if !create.private && !create.members.is_empty() {
+        return Err(Error::field("members", "only a private channel has members of its own"));
+    }
+    let key = text::key_or(&create.key, asker.key)?;
+    let group = new_id(&create.id, key)?;
+    let new = NewChannel {
+        key,
+        community: text::group(&create.group)?,
+        info: GroupInfo {
+            name: create.name,
+            avatar: create.avatar,
+            about: create.about,
+            notice: Announcement::default(),
+            custom: create.custom,
+        },
+        is_private: create.private,
+        members: text::users("members", &create.members)?,
+    };
+    let action = GroupAction::CreateChannel(Box::new(new));
+    let asked = ChatRequest::change(Action::Group { group: group.clone(), action });
+    Ok(asked.then(QueryKind::Group(group)))
+}
+
+/// The id of a new group: the given one, or else its request's key.
+fn new_id(given: &str, key: ClientKey) -> Result<GroupId, Error> {
+    if given.is_empty() { text::group(&format!("{key}")) } else { text::id("id", given) }
 }
 
 fn change(body: Body, asker: &RequestActor<'_>) -> Read {
@@ -178,6 +204,7 @@ fn question(body: Body) -> Read {
             QueryKind::Members(text::group(&list.group)?, text::page(&list.after, list.limit)?)
         }
         Body::GroupAttributesGet(get) => QueryKind::Attributes(text::group(&get.group)?),
+        Body::ChannelList(list) => QueryKind::Channels(text::group(&list.group)?),
         Body::GroupCountersGet(get) => QueryKind::Counters(text::group(&get.group)?),
         _ => return Err(Error::Unsupported("this request")),
     };
@@ -283,6 +310,10 @@ pub(crate) fn write(view: &GroupView) -> pb::Group {
     group.members = view.head.members;
     group.version = view.head.version;
     group.muted_all = view.head.muted;
+    if let Some(channel) = &view.channel {
+        group.community = channel.community.to_string();
+        group.private = channel.is_private;
+    }
     // The viewer knows who it is.
     group.member = view.member.as_ref().map(|member| write_member(None, member));
     group

@@ -145,6 +145,9 @@ pub const ROUTES: &[Route] = &[
         .anybody(),
     route("POST", "/v1/groups/{group}/counters/{name}", "groupCount", "GroupCount", "Counter")
         .anybody(),
+    get("/v1/groups/{group}/channels", "channelList", "ChannelList", "Groups").anybody(),
+    route("POST", "/v1/groups/{group}/channels", "channelCreate", "ChannelCreate", "Group")
+        .anybody(),
     // Conversations.
     get("/v1/conversations", "conversationList", "ConversationList", "Conversations"),
     get("/v1/conversations/{conversation}", "conversationGet", "ConversationGet", "Conversation"),

@@ -13,7 +13,7 @@ use super::{GroupRulesChange, NewMember};
 use crate::{
     im::{
         group::{GroupInfo, GroupKind, GroupRules, Role},
-        id::{ClientKey, UserId},
+        id::{ClientKey, GroupId, UserId},
     },
     time::LogTime,
 };
@@ -140,6 +140,9 @@ pub enum GroupAction {
         /// Who made the link, and counts as the inviter.
         maker: Option<UserId>,
     },
+    /// Makes it as a channel of a community. Administrators of the community. With an equal key
+    /// again: nothing more happens.
+    CreateChannel(Box<NewChannel>),
 }
 
 /// A group to be made.
@@ -154,6 +157,21 @@ pub struct NewGroup {
     /// Its rules; `None`: those of its kind.
     pub rules: Option<GroupRules>,
     /// First members beside the owner (the acting user), at most `PAGE_MAX`.
+    pub members: BTreeSet<UserId>,
+}
+
+/// A channel to be made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewChannel {
+    /// The request's key.
+    pub key: ClientKey,
+    /// The community.
+    pub community: GroupId,
+    /// Its profile.
+    pub info: GroupInfo,
+    /// Only those members of the community are in it who are invited.
+    pub is_private: bool,
+    /// Who is invited at once, at most `PAGE_MAX`.
     pub members: BTreeSet<UserId>,
 }
 

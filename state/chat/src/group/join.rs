@@ -22,7 +22,7 @@ use proto::{
 use super::GroupContext;
 use crate::{
     actor::{VerifiedActor, active},
-    check,
+    check, community,
     expiry::{self, ExpiryTask},
     key, message,
     mute::is_banned,
@@ -45,7 +45,7 @@ pub(crate) fn join(
     if open.member.is_some() {
         return Ok(is_in);
     }
-    check_banned(tx, open, user)?;
+    check_eligible(tx, open, user)?;
     match open.group.rules.join {
         JoinRule::Free => {}
         _ if open.actor.backend => {}
@@ -76,15 +76,20 @@ pub(crate) fn join_by_link(
     Ok(reply)
 }
 
-fn check_banned(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
+/// Refuses who is banned, and for a channel who is not in its community.
+fn check_eligible(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
     match is_banned(tx, open.id, user) {
         Some(until) => Err(Reject::Banned { user: user.clone(), until }),
-        None => Ok(()),
+        None => community::check_in_community(tx, open.id, user),
     }
 }
 
 /// Refuses if group or user have no place for another.
-fn check_capacity(tx: &Tx<'_>, open: &GroupContext<'_>, user: &UserId) -> Result<(), Reject> {
+pub(super) fn check_capacity(
+    tx: &Tx<'_>,
+    open: &GroupContext<'_>,
+    user: &UserId,
+) -> Result<(), Reject> {
     check::room(LimitKind::Members, open.head.members, open.group.rules.members_max)?;
     let counts = tx.account_counts(user);
     check::room(LimitKind::Groups, counts.groups, GROUPS_MAX)?;
@@ -159,7 +164,7 @@ pub(crate) fn answer(
     }
     if accept {
         active(tx, user)?;
-        check_banned(tx, open, user)?;
+        check_eligible(tx, open, user)?;
         check_capacity(tx, open, user)?;
         admit(tx, open, vec![user.clone()], None);
     } else {
@@ -222,7 +227,7 @@ pub(super) fn check_invited(
     if tx.has(&key::member(&open.conversation, user)) {
         return Err(Reject::AlreadyMember { user: user.clone() });
     }
-    check_banned(tx, open, user)?;
+    check_eligible(tx, open, user)?;
     check_capacity(tx, open, user)?;
     let Some(inviter) = open.actor.by().filter(|_| !open.actor.backend) else {
         return Ok(());

@@ -1,6 +1,7 @@
 //! Group commands: one module per kind of operation.
 
 mod attribute;
+pub(crate) mod channel;
 mod create;
 mod import;
 mod info;
@@ -39,11 +40,16 @@ pub(crate) fn act(
     id: &GroupId,
     action: &GroupAction,
 ) -> Result<Reply, Reject> {
-    if let GroupAction::Create(new) = action {
-        return create::create(tx, asker, id, new);
+    match action {
+        GroupAction::Create(new) => return create::create(tx, asker, id, new),
+        GroupAction::CreateChannel(new) => return channel::create(tx, asker, id, new),
+        _ => {}
     }
     let mut open = GroupContext::new(tx, asker, id)?;
-    let reply = on_open(tx, &mut open, action)?;
+    let reply = match tx.read(&key::channel(id)) {
+        Some(channel) => channel::act(tx, &mut open, channel, action)?,
+        None => on_open(tx, &mut open, action)?,
+    };
     open.save(tx);
     Ok(reply)
 }
@@ -54,7 +60,9 @@ fn on_open(
     action: &GroupAction,
 ) -> Result<Reply, Reject> {
     match action {
-        GroupAction::Create(_) => Err(Reject::GroupExists { group: open.id.clone() }),
+        GroupAction::Create(_) | GroupAction::CreateChannel(_) => {
+            Err(Reject::GroupExists { group: open.id.clone() })
+        }
         GroupAction::Update(change) => info::update(tx, open, change),
         GroupAction::SetRules(rules) => info::set_rules(tx, open, rules),
         GroupAction::ChangeRules(change) => {

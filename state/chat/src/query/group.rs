@@ -1,6 +1,6 @@
 //! Group queries.
 
-use alloc::boxed::Box;
+use alloc::{boxed::Box, vec::Vec};
 
 use proto::im::{
     Answer, ConversationId, Group, GroupId, GroupKind, Head, Member, QueryKind, Reject, Role,
@@ -9,7 +9,10 @@ use proto::im::{
 };
 
 use super::Reader;
-use crate::key::{self, Key, Rest, table};
+use crate::{
+    community,
+    key::{self, Key, Rest, table},
+};
 
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
@@ -53,12 +56,19 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             inside(reader, id, Role::Member)?;
             Ok(Answer::Counters(reader.read(&key::counters(id)).unwrap_or_default()))
         }
+        QueryKind::Channels(id) => {
+            inside(reader, id, Role::Member)?;
+            let ids = community::channels_of(reader.view, id);
+            let mut channels: Vec<_> = ids.iter().flat_map(|id| group(reader, id)).collect();
+            channels.sort_by_key(|view| view.value.created_at);
+            Ok(Answer::Channels(channels))
+        }
         _ => Err(Reject::NotPermitted),
     }
 }
 
 /// The group, if it was not dismissed. Non-members see what they need to join it, and so nothing
-/// of a private group.
+/// of a private group, or of a channel that they cannot join.
 fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reject> {
     let conversation = ConversationId::Group(id.clone());
     let value: Option<Group> = reader.read(&key::group(id));
@@ -67,8 +77,12 @@ fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reject> {
         return Err(Reject::GroupNotFound { group: id.clone() });
     };
     let member = reader.viewer.and_then(|viewer| reader.read(&key::member(&conversation, viewer)));
-    if reader.viewer.is_some() && member.is_none() {
-        if value.kind == GroupKind::Private {
+    let channel = reader.read(&key::channel(id));
+    if let Some(viewer) = reader.viewer.filter(|_| member.is_none()) {
+        let is_hidden = value.kind == GroupKind::Private
+            || channel.as_ref().is_some_and(|channel| channel.is_private)
+            || community::check_in_community(reader.view, id, viewer).is_err();
+        if is_hidden {
             return Err(Reject::GroupNotFound { group: id.clone() });
         }
         let seen = core::mem::take(&mut value.info);
@@ -79,7 +93,7 @@ fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reject> {
             ..GroupInfo::default()
         };
     }
-    Ok(GroupView { group: id.clone(), value, head, member })
+    Ok(GroupView { group: id.clone(), value, head, member, channel })
 }
 
 /// The conversation of a group that the viewer stands in at least so high.

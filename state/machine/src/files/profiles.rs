@@ -28,7 +28,10 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
         Action::ImportAccounts { accounts } => {
             accounts.iter().for_each(|account| on_user(tx, &account.user));
         }
-        Action::Group { group, action: GroupAction::Create(_) | GroupAction::Update(_) } => {
+        Action::Group {
+            group,
+            action: GroupAction::Create(_) | GroupAction::CreateChannel(_) | GroupAction::Update(_),
+        } => {
             on_group(tx, group);
         }
         Action::ImportGroups { groups } => groups.iter().for_each(|old| on_group(tx, &old.group)),

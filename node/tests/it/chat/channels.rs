@@ -1,0 +1,66 @@
+//! Channels in a community, which clients see as ordinary groups.
+
+use serde_json::{Value, json};
+
+use super::support::{column, received, refusal, rows, table, unlimited};
+use crate::harness::{ChatSocket, simulate, text, until};
+
+const CHANNELS: &str = "/v1/groups/town/channels";
+
+fn town() -> Value {
+    json!({ "id": "town", "kind": "GROUP_KIND_COMMUNITY", "members": ["bob"] })
+}
+
+#[test]
+fn a_channel_is_made_used_renamed_and_deleted_through_several_nodes() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(unlimited()).await;
+        let [ada, bob, eve] = first.enroll(["ada", "bob", "eve"]).await;
+        ada.post("/v1/groups", town()).ok().await;
+        let adas_phone = ChatSocket::connect(&ada.at(&second), "phone").await;
+        let bobs_phone = ChatSocket::connect(&bob.at(&third), "phone").await;
+
+        let news = json!({ "group": "town", "id": "news", "name": "News" });
+        let news = adas_phone.ok(json!({ "channelCreate": news })).await;
+        assert_eq!((&news["community"], &news["members"]), (&json!("town"), &json!(2)));
+        adas_phone.send("g:news", "hello").await;
+        received(&bobs_phone, "g:news", 1).await;
+
+        first.backend().post(CHANNELS, json!({ "id": "staff", "private": true })).ok().await;
+        ada.patch("/v1/groups/news", json!({ "name": "Notices" })).ok().await;
+        let list = ada.get(CHANNELS).ok().await;
+        let expected = json!([["Notices", null], [null, true]]);
+        assert_eq!(table(&list["groups"], &["name", "private"]), expected);
+        let list = bobs_phone.ok(json!({ "channelList": { "group": "town" } })).await;
+        assert_eq!(column(&list["groups"], "id"), json!(["news"]));
+        assert_eq!(refusal(eve.get(CHANNELS)).await, "NotMember");
+        assert_eq!(refusal(bob.post(CHANNELS, json!({}))).await, "ChatNotPermitted");
+        let with_members = ada.post(CHANNELS, json!({ "members": ["bob"] }));
+        assert_eq!(refusal(with_members).await, "MalformedRequest");
+
+        ada.post("/v1/groups/town/members/remove", json!({ "users": ["bob"] })).ok().await;
+        let history = bob.at(&third).get("/v1/conversations/g:news/messages");
+        assert_eq!(refusal(history).await, "ConversationNotFound");
+        ada.delete("/v1/groups/news").ok().await;
+        assert_eq!(column(&ada.get(CHANNELS).ok().await["groups"], "id"), json!(["staff"]));
+    });
+}
+
+#[test]
+fn removing_all_that_a_user_wrote_in_a_community_reaches_its_channels() {
+    simulate(async |world| {
+        let node = world.node(unlimited()).await;
+        let [ada, bob] = node.enroll(["ada", "bob"]).await;
+        ada.post("/v1/groups", town()).ok().await;
+        ada.post(CHANNELS, json!({ "id": "news" })).ok().await;
+        let messages = "/v1/conversations/g:news/messages";
+        bob.post(messages, json!({ "content": text("spam") })).ok().await;
+
+        ada.delete("/v1/groups/town/members/bob/messages").ok().await;
+        until("the spam to go", async || {
+            let page = ada.get(messages).ok().await;
+            rows(&page["messages"])[0]["content"].is_null().then_some(())
+        })
+        .await;
+    });
+}

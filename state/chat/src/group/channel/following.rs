@@ -1,0 +1,252 @@
+//! Keeping channels equal to their communities.
+//!
+//! Every command's events pass [`follow_events`], so no way of changing a community is missed. Only
+//! coming in may be left to housekeeping: leaving, roles and mutes reach the channels at once.
+
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
+
+use proto::{
+    im::{
+        ConversationId, Entity, Event, GroupId, Member, Role, Sequence, UserId, event::GroupPart,
+        group::Channel, limit::IMPORT_MAX,
+    },
+    level::Level,
+};
+
+use super::rules;
+use crate::{
+    ChatRows,
+    actor::VerifiedActor,
+    community::channels_of,
+    expiry::{self, ExpiryTask},
+    group::{GroupContext, info, join, member},
+    key,
+    tx::Tx,
+};
+
+/// About how many rows a new membership touches.
+const ROWS_EACH: usize = 12;
+/// Most memberships of channels that one command makes for the new members of a community.
+const JOINS_AT_ONCE_MAX: usize = IMPORT_MAX;
+
+/// Whom a command has changed in a group.
+#[derive(Default)]
+struct ChangedUsers {
+    joined: Vec<UserId>,
+    others: BTreeSet<UserId>,
+}
+
+/// Has channels follow what a command did to them or to their communities.
+pub(crate) fn follow_events(tx: &mut Tx<'_>) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+
+    let mut groups: BTreeMap<GroupId, ChangedUsers> = BTreeMap::new();
+    for event in tx.events() {
+        match event {
+            Event::Joined { group, users } => {
+                groups.entry(group.clone()).or_default().joined.extend(users.iter().cloned());
+            }
+            Event::Left { group, users, .. } => {
+                groups.entry(group.clone()).or_default().others.extend(users.iter().cloned());
+            }
+            Event::GroupChanged {
+                group, part: GroupPart::Info | GroupPart::Members, user, ..
+            } => groups.entry(group.clone()).or_default().others.extend(user.clone()),
+            Event::Dismissed { group } => _ = groups.entry(group.clone()).or_default(),
+            _ => {}
+        }
+    }
+
+    for (group, users) in groups {
+        if tx.has(&key::channel(&group)) {
+            follow(tx, &group, &users.joined);
+        } else {
+            follow_community(tx, &group, users);
+        }
+    }
+}
+
+fn follow_community(tx: &mut Tx<'_>, community: &GroupId, users: ChangedUsers) {
+    let channels = channels_of(tx, community);
+    let Some(at_once) = JOINS_AT_ONCE_MAX.checked_div(channels.len()) else { return };
+
+    let mut joined = users.joined.into_iter();
+    let now: Vec<UserId> = joined.by_ref().take(at_once).chain(users.others).collect();
+    for channel in &channels {
+        follow(tx, channel, &now);
+    }
+    for user in joined {
+        let task = ExpiryTask::JoinChannels { community: community.clone(), user };
+        expiry::schedule(tx, tx.at, &task);
+    }
+}
+
+/// Brings a member of a community into its channels; returns how many rows that took.
+pub(crate) fn join_all(tx: &mut Tx<'_>, community: &GroupId, user: &UserId) -> usize {
+    let channels = channels_of(tx, community);
+    for channel in &channels {
+        follow(tx, channel, core::slice::from_ref(user));
+    }
+    channels.len() * ROWS_EACH
+}
+
+/// Brings some members of its community into a new channel, and schedules the rest. Returns how
+/// many rows that took.
+pub(crate) fn fill(tx: &mut Tx<'_>, id: &GroupId, after: Option<&UserId>, budget: usize) -> usize {
+    let Some(channel) = tx.read(&key::channel(id)) else { return 1 };
+    let count = (budget / ROWS_EACH).max(1);
+    let users = ChatRows(tx).members(&ConversationId::Group(channel.community), after, count);
+
+    follow(tx, id, &users);
+    if let Some(last) = users.last().filter(|_| users.len() == count) {
+        let task = ExpiryTask::FillChannel { channel: id.clone(), after: last.clone() };
+        expiry::schedule(tx, tx.at, &task);
+    }
+    users.len() * ROWS_EACH
+}
+
+/// Gives a channel its community's end, owner, rules and mute, and these users' memberships. It
+/// changes nothing that is equal already.
+pub(crate) fn follow(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId]) {
+    let Some(channel) = tx.read(&key::channel(id)) else { return };
+    let backend = VerifiedActor::backend();
+    let Ok(mut open) = GroupContext::new(tx, &backend, id) else {
+        return unlink(tx, id, &channel);
+    };
+    let Ok(community) = GroupContext::new(tx, &backend, &channel.community) else {
+        info::end(tx, &mut open);
+        open.save(tx);
+        return unlink(tx, id, &channel);
+    };
+
+    follow_owner(tx, &mut open, &community);
+    follow_mute(tx, &mut open, &channel);
+    let rules = rules(&community.group, channel.is_private);
+    if open.group.rules != rules {
+        open.group.rules = rules;
+        info::apply_retention(tx, &mut open);
+        open.changed(tx, GroupPart::Info, None);
+    }
+    follow_members(tx, &mut open, &community, users, channel.is_private);
+    open.save(tx);
+}
+
+fn unlink(tx: &mut Tx<'_>, id: &GroupId, channel: &Channel) {
+    tx.remove(key::channel(id));
+    tx.remove(key::community_channel(&channel.community, id));
+}
+
+/// A channel is muted while it or its community says so.
+pub(super) fn follow_mute(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, channel: &Channel) {
+    let community = tx.read(&key::head(&ConversationId::Group(channel.community.clone())));
+    let is_muted = channel.is_muted || community.is_some_and(|head| head.muted);
+    if open.head.muted != is_muted {
+        open.head.muted = is_muted;
+        open.changed(tx, GroupPart::Info, None);
+    }
+}
+
+/// A group cannot be without its owner, who therefore is in private channels too.
+fn follow_owner(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, community: &GroupContext<'_>) {
+    let is_new = community.group.owner != open.group.owner;
+    let Some(owner) = community.group.owner.as_ref().filter(|_| is_new) else { return };
+    let Ok(original) = community.member_of(tx, owner) else { return };
+
+    if open.member_of(tx, owner).is_err() {
+        add(tx, open, owner, &Member { role: Role::Member, ..original });
+        emit_joined(tx, open, Vec::from([owner.clone()]));
+    }
+    member::set_owner(tx, open, owner);
+}
+
+fn follow_members(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    community: &GroupContext<'_>,
+    users: &[UserId],
+    is_private: bool,
+) {
+    let mut joined = Vec::new();
+    let mut left = Vec::new();
+    for user in users {
+        match (community.member_of(tx, user), open.member_of(tx, user)) {
+            (Ok(original), Ok(copy)) => update(tx, open, user, &original, &copy),
+            // Who is in too many groups can join later, as in any group.
+            (Ok(original), Err(_))
+                if !is_private && join::check_capacity(tx, open, user).is_ok() =>
+            {
+                add(tx, open, user, &original);
+                joined.push(user.clone());
+            }
+            (Err(_), Ok(copy)) => {
+                member::remove_membership(tx, open, user, &copy);
+                left.push(user.clone());
+            }
+            (_, Err(_)) => {}
+        }
+    }
+
+    if !joined.is_empty() {
+        emit_joined(tx, open, joined);
+    }
+    if !left.is_empty() {
+        member::emit_left(tx, open, left, None);
+    }
+}
+
+/// A channel's member with what the community says of them.
+fn with_standing(copy: Member, original: &Member) -> Member {
+    Member {
+        role: original.role,
+        muted_until: original.muted_until,
+        card: original.card.clone(),
+        custom: original.custom.clone(),
+        ..copy
+    }
+}
+
+fn add(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, original: &Member) {
+    let sees_all = open.group.rules.open_history || original.joined_at <= open.group.created_at;
+    let new = Member {
+        joined_at: original.joined_at.max(open.group.created_at),
+        visible_from: if sees_all { Sequence(1) } else { open.head.head.next() },
+        read: open.head.head,
+        read_counted: open.head.counted,
+        delivered: open.head.head,
+        ..Member::default()
+    };
+    // A mute from an earlier membership may have been lifted in the community since.
+    tx.remove(key::mute(open.id, user));
+    join::write_member(tx, open, user, &with_standing(new, original));
+    open.head.admins += u32::from(original.role == Role::Admin);
+}
+
+fn update(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    user: &UserId,
+    original: &Member,
+    copy: &Member,
+) {
+    let updated = with_standing(copy.clone(), original);
+    if updated == *copy {
+        return;
+    }
+
+    open.head.admins += u32::from(updated.role == Role::Admin);
+    open.head.admins -= u32::from(copy.role == Role::Admin);
+    tx.put(key::member(&open.conversation, user), &updated);
+    open.changed(tx, GroupPart::Members, Some(user));
+    tx.changed(user, Entity::Conversation(open.conversation.clone()));
+}
+
+fn emit_joined(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, users: Vec<UserId>) {
+    open.head.version += 1;
+    open.head.at = tx.at;
+    tx.emit(Event::Joined { group: open.id.clone(), users });
+}

@@ -1,0 +1,146 @@
+//! Channels of a community.
+//!
+//! A channel is a group with a row that names its community. Its members, their roles, mutes and
+//! cards, and its rules are copies, which `following` keeps equal to the community's. So messages,
+//! queries and clients treat it like any group.
+
+mod following;
+
+use alloc::collections::BTreeSet;
+
+use proto::im::{
+    Group, GroupId, GroupKind, Reject, Reply, Role,
+    command::{GroupAction, NewChannel, NewGroup},
+    group::{Channel, GroupRules, JoinRule},
+    limit::{CHANNELS_MAX, EXPIRE_ROWS_MAX, PAGE_MAX},
+    reject::{LimitKind, Part},
+};
+
+pub(crate) use self::following::{fill, follow, follow_events, join_all};
+use super::{GroupContext, create::create_with_owner, info, join};
+use crate::{
+    actor::VerifiedActor,
+    check,
+    community::{channels_of, community_of},
+    key,
+    tx::Tx,
+};
+
+/// Makes a channel, which the community's owner owns. The same request again is answered as done.
+pub(super) fn create(
+    tx: &mut Tx<'_>,
+    actor: &VerifiedActor,
+    id: &GroupId,
+    new: &NewChannel,
+) -> Result<Reply, Reject> {
+    let community = GroupContext::new(tx, actor, &new.community)?;
+    community.at_least(Role::Admin)?;
+    if community.group.kind != GroupKind::Community || tx.has(&key::channel(community.id)) {
+        return Err(Reject::KindForbids);
+    }
+    if let Some(group) = tx.read(&key::group(id)) {
+        let is_same = group.key == new.key && community_of(tx, id).as_ref() == Some(community.id);
+        return if is_same {
+            Ok(Reply::Done)
+        } else {
+            Err(Reject::GroupExists { group: id.clone() })
+        };
+    }
+    check::at_most(LimitKind::Channels, channels_of(tx, community.id).len() + 1, CHANNELS_MAX)?;
+    check::within(Part::List, new.members.len(), PAGE_MAX)?;
+
+    let owner = community.group.owner.as_ref().ok_or(Reject::ActorMissing)?;
+    let as_owner = VerifiedActor::backend_for(tx, owner)?;
+    let group = NewGroup {
+        key: new.key,
+        kind: GroupKind::Community,
+        info: new.info.clone(),
+        rules: Some(rules(&community.group, new.is_private)),
+        members: BTreeSet::new(),
+    };
+    let now = tx.at;
+    let mut open = create_with_owner(tx, &as_owner, id, &group, now)?;
+    let channel =
+        Channel { community: new.community.clone(), is_private: new.is_private, is_muted: false };
+    tx.put(key::channel(id), &channel);
+    tx.put(key::community_channel(community.id, id), &());
+
+    // The maker is in before the others, so that the response can show the channel.
+    join::admit_each(tx, &mut open, &actor.by().into_iter().cloned().collect())?;
+    open.actor = actor;
+    let reply = join::admit_each(tx, &mut open, &new.members)?;
+    open.save(tx);
+    if !new.is_private {
+        fill(tx, id, None, EXPIRE_ROWS_MAX);
+    }
+    Ok(reply)
+}
+
+/// Applies an action to a channel.
+pub(super) fn act(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    channel: Channel,
+    action: &GroupAction,
+) -> Result<Reply, Reject> {
+    match action {
+        GroupAction::Dismiss => {
+            open.at_least(Role::Admin)?;
+            info::end(tx, open);
+            Ok(Reply::Done)
+        }
+        GroupAction::MuteAll { on } => {
+            open.at_least(Role::Admin)?;
+            let channel = Channel { is_muted: *on, ..channel };
+            tx.put(key::channel(open.id), &channel);
+            following::follow_mute(tx, open, &channel);
+            Ok(Reply::Done)
+        }
+        _ if is_own_matter(&channel, action) => super::on_open(tx, open, action),
+        _ => {
+            open.members_only()?;
+            Err(Reject::FollowsCommunity { community: channel.community })
+        }
+    }
+}
+
+/// Whether a channel does this by itself. It names every action, so that a new one is judged.
+const fn is_own_matter(channel: &Channel, action: &GroupAction) -> bool {
+    match action {
+        GroupAction::Create(_)
+        | GroupAction::CreateChannel(_)
+        | GroupAction::Update(_)
+        | GroupAction::Dismiss
+        | GroupAction::MuteAll { .. }
+        | GroupAction::SetAttribute { .. }
+        | GroupAction::Count { .. }
+        | GroupAction::RemoveCounter { .. }
+        // These admit only members of the community.
+        | GroupAction::Join { .. }
+        | GroupAction::JoinByLink { .. }
+        | GroupAction::CancelJoin
+        | GroupAction::AnswerJoin { .. }
+        | GroupAction::Invite { .. }
+        | GroupAction::Import { .. } => true,
+        GroupAction::Leave | GroupAction::Remove { ban_until: None, .. } => channel.is_private,
+        GroupAction::Remove { ban_until: Some(_), .. }
+        | GroupAction::Ban { .. }
+        | GroupAction::Unban { .. }
+        | GroupAction::Mute { .. }
+        | GroupAction::SetRole { .. }
+        | GroupAction::Transfer { .. }
+        | GroupAction::UpdateMember { .. }
+        | GroupAction::SetRules(_)
+        | GroupAction::ChangeRules(_) => false,
+    }
+}
+
+/// The rules of a community's channel.
+const fn rules(community: &Group, is_private: bool) -> GroupRules {
+    GroupRules {
+        join: if is_private { JoinRule::Closed } else { JoinRule::Free },
+        open_history: community.rules.open_history,
+        retention: community.rules.retention,
+        ..GroupKind::Community.rules()
+    }
+}

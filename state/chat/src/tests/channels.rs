@@ -1,0 +1,245 @@
+//! Tests of channels in a community.
+
+use alloc::{boxed::Box, collections::BTreeSet, format, string::String, vec::Vec};
+use core::time::Duration;
+
+use proto::{
+    im::{
+        Action, Actor, Answer, Command, GroupKind, MessageOptions, QueryKind, Reject, Reply, Role,
+        UserId,
+        command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
+        group::GroupInfo,
+        limit::CHANNELS_MAX,
+        query::GroupView,
+    },
+    store::Batch,
+    time::LogTime,
+};
+
+use super::make::{BACKEND, World, create, group, key, new_group, of_group, text, user, users};
+use crate::{ChatRows, check_invariants};
+
+const FOR_EVER: LogTime = LogTime(u64::MAX);
+
+fn new_channel(community: &str, members: Option<BTreeSet<UserId>>) -> GroupAction {
+    GroupAction::CreateChannel(Box::new(NewChannel {
+        key: key(1),
+        community: group(community),
+        info: GroupInfo::default(),
+        is_private: members.is_some(),
+        members: members.unwrap_or_default(),
+    }))
+}
+
+/// Ada owns `town`, Bob administers it, Cyd and Dan are members, Eve is not. Bob has made the
+/// channels `news`, and `back` with Cyd. `back` comes first by id, and the community last.
+fn town() -> World {
+    let mut world = World::of(["ada", "bob", "cyd", "dan", "eve"]);
+    let town = new_group(GroupKind::Community, users(["bob", "cyd", "dan"]));
+    world.on_group("ada", "town", town).unwrap();
+    in_town(&mut world, GroupAction::SetRole { user: user("bob"), role: Role::Admin });
+    world.on_group("bob", "news", new_channel("town", None)).unwrap();
+    world.later(1);
+    world.on_group("bob", "back", new_channel("town", Some(users(["cyd", "eve"])))).unwrap();
+    world
+}
+
+fn in_town(world: &mut World, action: GroupAction) {
+    world.act(BACKEND, Action::Group { group: group("town"), action }).unwrap();
+}
+
+/// The members of a group, an owner with `*` and an administrator with `+`.
+fn members(world: &World, id: &str) -> String {
+    let rows = ChatRows(&world.rows);
+    let marked = |user: UserId| match rows.member(&of_group(id), &user).unwrap().role {
+        Role::Owner => format!("{user}*"),
+        Role::Admin => format!("{user}+"),
+        Role::Member => format!("{user}"),
+    };
+    rows.members(&of_group(id), None, 1_000).into_iter().map(marked).collect::<Vec<_>>().join(" ")
+}
+
+fn listed(world: &World, viewer: &str) -> Vec<GroupView> {
+    match world.ask(Some(viewer), QueryKind::Channels(group("town"))) {
+        Ok(Answer::Channels(channels)) => channels,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn members_and_roles_follow_the_community() {
+    let mut world = town();
+    assert_eq!(members(&world, "news"), "ada* bob+ cyd dan");
+    assert_eq!(members(&world, "back"), "ada* bob+ cyd");
+
+    world.on_group("eve", "town", GroupAction::Join { message: String::new() }).unwrap();
+    world.on_group("cyd", "town", GroupAction::Leave).unwrap();
+    in_town(&mut world, GroupAction::SetRole { user: user("bob"), role: Role::Member });
+    in_town(&mut world, GroupAction::Transfer { to: user("dan") });
+    assert_eq!(members(&world, "news"), "ada bob dan* eve");
+    assert_eq!(members(&world, "back"), "ada bob dan*");
+}
+
+#[test]
+fn bans_and_mutes_of_the_community_hold_in_its_channels_also_for_bots() {
+    let mut world = town();
+    let news = of_group("news");
+    let as_bot = |world: &mut World, id: &str| {
+        let options = MessageOptions::default();
+        let send =
+            Send { conversation: of_group("news"), key: key(9), content: text("x"), options };
+        world.act(Actor::Backend { user: Some(user(id)) }, Action::Send(Box::new(send)))
+    };
+
+    in_town(&mut world, GroupAction::Mute { user: user("cyd"), until: FOR_EVER });
+    assert_eq!(world.say("cyd", &news, "x"), Err(Reject::Muted { until: FOR_EVER }));
+    world.on_group("cyd", "town", GroupAction::Leave).unwrap();
+    assert_eq!(as_bot(&mut world, "cyd"), Err(Reject::Muted { until: FOR_EVER }));
+    in_town(&mut world, GroupAction::Mute { user: user("cyd"), until: LogTime(0) });
+    in_town(&mut world, GroupAction::Invite { users: users(["cyd"]) });
+    world.say("cyd", &news, "back again").unwrap();
+
+    in_town(&mut world, GroupAction::Remove { users: users(["dan"]), ban_until: Some(FOR_EVER) });
+    let banned = Err(Reject::Banned { user: user("dan"), until: None });
+    assert_eq!(world.on_group("dan", "news", GroupAction::Join { message: String::new() }), banned);
+    assert_eq!(as_bot(&mut world, "dan"), banned);
+}
+
+#[test]
+fn a_channel_stays_muted_when_the_mute_of_its_community_ends() {
+    let mut world = town();
+    world.on_group("bob", "news", GroupAction::MuteAll { on: true }).unwrap();
+    in_town(&mut world, GroupAction::MuteAll { on: true });
+    world.on_group("bob", "back", GroupAction::MuteAll { on: false }).unwrap();
+    assert!(world.say("cyd", &of_group("back"), "x").is_err());
+
+    in_town(&mut world, GroupAction::MuteAll { on: false });
+    world.say("cyd", &of_group("back"), "x").unwrap();
+    assert!(world.say("cyd", &of_group("news"), "x").is_err());
+}
+
+#[test]
+fn history_and_retention_follow_the_community() {
+    let mut world = town();
+    let news = of_group("news");
+    world.say("ada", &news, "early").unwrap();
+    let change = GroupRulesChange {
+        open_history: Some(false),
+        retention: Some(Some(Duration::from_hours(24))),
+        ..GroupRulesChange::default()
+    };
+    in_town(&mut world, GroupAction::ChangeRules(Box::new(change)));
+    in_town(&mut world, GroupAction::Invite { users: users(["eve"]) });
+    assert_eq!(world.history(Some("eve"), &news).len(), 0);
+
+    world.later(2 * 86_400_000);
+    world.keep_house();
+    assert_eq!(world.history(Some("ada"), &news).len(), 0);
+}
+
+#[test]
+fn a_channel_refuses_what_its_community_decides_and_hides_from_outsiders() {
+    let mut world = town();
+    let follows = Err(Reject::FollowsCommunity { community: group("town") });
+    for action in [
+        GroupAction::Leave,
+        GroupAction::Remove { users: users(["cyd"]), ban_until: None },
+        GroupAction::Mute { user: user("cyd"), until: FOR_EVER },
+        GroupAction::Transfer { to: user("cyd") },
+    ] {
+        assert_eq!(world.on_group("ada", "news", action), follows);
+    }
+
+    let join = || GroupAction::Join { message: String::new() };
+    assert_eq!(world.on_group("eve", "news", join()), Err(Reject::NotMember { user: user("eve") }));
+    assert_eq!(world.on_group("dan", "back", join()), Err(Reject::JoinClosed));
+    for (viewer, id) in [("eve", "news"), ("dan", "back")] {
+        let hidden = Err(Reject::GroupNotFound { group: group(id) });
+        assert_eq!(world.ask(Some(viewer), QueryKind::Group(group(id))), hidden);
+    }
+    let ids =
+        |viewer| listed(&world, viewer).into_iter().map(|view| view.group).collect::<Vec<_>>();
+    assert_eq!(ids("cyd"), [group("news"), group("back")]);
+    assert_eq!(ids("dan"), [group("news")]);
+    world.on_group("cyd", "back", GroupAction::Leave).unwrap();
+}
+
+#[test]
+fn only_administrators_of_a_community_make_channels_and_only_so_many() {
+    let mut world = town();
+    assert_eq!(world.on_group("cyd", "x", new_channel("town", None)), Err(Reject::NotPermitted));
+    assert_eq!(world.on_group("ada", "x", new_channel("news", None)), Err(Reject::KindForbids));
+    assert_eq!(world.on_group("bob", "news", new_channel("town", None)), Ok(Reply::Done));
+    in_town(&mut world, GroupAction::Mute { user: user("bob"), until: FOR_EVER });
+    let muted = Err(Reject::Muted { until: FOR_EVER });
+    assert_eq!(world.on_group("bob", "x", new_channel("town", None)), muted);
+
+    for number in 2..CHANNELS_MAX {
+        world.on_group("ada", &format!("c{number}"), new_channel("town", None)).unwrap();
+    }
+    let full = world.on_group("ada", "x", new_channel("town", None));
+    assert!(matches!(full, Err(Reject::TooMany { .. })), "{full:?}");
+    world.on_group("bob", "news", GroupAction::Dismiss).unwrap();
+    world.on_group("ada", "x", new_channel("town", None)).unwrap();
+}
+
+#[test]
+fn channels_get_the_heir_of_their_community_and_end_with_it() {
+    let mut world = town();
+    world.on_group("bob", "back", GroupAction::Leave).unwrap();
+    world.account("ada", AccountAction::Delete).unwrap();
+    world.keep_house();
+    assert_eq!(members(&world, "town"), "bob* cyd dan");
+    assert_eq!(members(&world, "news"), "bob* cyd dan");
+    assert_eq!(members(&world, "back"), "bob* cyd");
+
+    let mut deserted = world.clone();
+    world.on_group("bob", "town", GroupAction::Dismiss).unwrap();
+    let gone = Err(Reject::GroupNotFound { group: group("news") });
+    assert_eq!(world.say("cyd", &of_group("news"), "x"), gone);
+
+    for id in ["bob", "cyd", "dan"] {
+        deserted.account(id, AccountAction::Delete).unwrap();
+    }
+    for mut world in [world, deserted] {
+        world.keep_house();
+        assert_eq!(members(&world, "news") + &members(&world, "back"), "");
+        assert_eq!(ChatRows(&world.rows).channels(&group("town")), []);
+    }
+}
+
+#[test]
+fn many_members_come_in_by_housekeeping_and_leave_at_once() {
+    // Checking all rows after each command would take too long.
+    fn run(world: &mut World, command: &Command) -> Reply {
+        let mut batch = Batch::new();
+        let output = crate::apply(&world.rows, world.at, command, &mut batch).unwrap();
+        world.rows.write(batch);
+        output.reply
+    }
+    let by_backend = |id: &str, action| Command {
+        actor: BACKEND,
+        action: Action::Group { group: group(id), action },
+    };
+    let sizes = |world: &World| {
+        listed(world, "ada").iter().map(|view| view.head.members).collect::<Vec<_>>()
+    };
+    let mut world = town();
+    let crowd: BTreeSet<UserId> = (0..300).map(|number| user(&format!("u{number}"))).collect();
+    for user in &crowd {
+        run(&mut world, &create(user.as_str()));
+    }
+
+    run(&mut world, &by_backend("town", GroupAction::Invite { users: crowd.clone() }));
+    world.later(1);
+    run(&mut world, &by_backend("more", new_channel("town", None)));
+    assert_eq!(sizes(&world), [254, 3, 83]);
+    let expire = Command { actor: BACKEND, action: Action::Expire { rows: 1_000 } };
+    while run(&mut world, &expire) != (Reply::Expired { rows: 0 }) {}
+    assert_eq!(sizes(&world), [304, 3, 304]);
+
+    let users = crowd.into_iter().take(100).collect();
+    run(&mut world, &by_backend("town", GroupAction::Remove { users, ban_until: None }));
+    assert_eq!(sizes(&world), [204, 3, 204]);
+    assert_eq!(check_invariants(&world.rows), Ok(()));
+}
