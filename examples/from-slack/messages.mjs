@@ -1,0 +1,147 @@
+// Slack's messages as rows of an import, cut to Stoa's limits.
+
+import { createHash } from "node:crypto";
+
+import { emoji, plainText } from "./markup.mjs";
+
+const TEXT_BYTES_MAX = 16 * 1024;
+const EDITS_MAX = 50;
+const PINS_MAX = 50;
+const REACTIONS_MAX = 32;
+const REACTIONS_PER_USER_MAX = 8;
+const REACTION_BYTES_MAX = 32;
+/** Of one message, so that a dry run can name all their accounts. */
+const REACTING_USERS_MAX = 200;
+
+/** Slack's notices of joins, topics, pins and the like. */
+const NOTICE = /^(?:channel|group)_|^(?:un)?pinned_item$|^bot_(?:add|remove|enable|disable)$/;
+
+/** Slack's times are seconds, as a number or as text with six decimals. */
+export function millis(time) {
+  const [seconds, decimals = ""] = String(time).split(".");
+  return Number(seconds) * 1000 + Number(decimals.padEnd(3, "0").slice(0, 3));
+}
+
+/** The longest beginning of a text that has at most so many bytes. */
+export function clip(text, bytes) {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
+}
+
+export const senderOf = (record) => record.user || record.comment?.user || record.bot_id || "USLACKBOT";
+
+/**
+ * The rows of a conversation, the oldest first. `leaveOut` is called with the cause of each loss.
+ * A cmid follows from Slack's `ts`, so that a second run sends the same rows.
+ */
+export function messageRows(conversation, records, names, leaveOut) {
+  const cmid = (ts, part) => createHash("sha256").update(`${conversation.source.id} ${ts} ${part}`).digest().toString("base64", 0, 16);
+  const mayWrite = (user) => conversation.group !== undefined || conversation.members.includes(user);
+  const pins = new Set((conversation.source.pins ?? []).map(({ id }) => id));
+  const roots = new Map();
+  const rows = [];
+
+  for (const message of presentMessages(records)) {
+    const [first, ...others] = textParts(plainText(markupOf(message), names));
+    if (first === undefined || !mayWrite(senderOf(message))) {
+      leaveOut(first === undefined ? "messages without text" : "messages of a third party in direct messages");
+      continue;
+    }
+
+    // A reply whose root is not in the export becomes an ordinary message.
+    const threadCmid = roots.get(message.thread_ts);
+    if (threadCmid === undefined) roots.set(message.ts, cmid(message.ts, 0));
+    const row = (text, part) => ({
+      sender: senderOf(message),
+      cmid: cmid(message.ts, part),
+      at: millis(message.ts),
+      content: { text: { text } },
+      threadCmid,
+    });
+
+    const pinned = pins.has(message.ts) || message.pinned_to?.includes(conversation.source.id);
+    const reactedBy = reactionsOf(message, mayWrite, leaveOut);
+    rows.push({ ...row(first, 0), ...editsOf(message, names), reactedBy, pinned });
+    rows.push(...others.map((text, index) => row(text, index + 1)));
+  }
+
+  for (const row of rows.filter(({ pinned }) => pinned).slice(0, -PINS_MAX)) {
+    row.pinned = false;
+    leaveOut("pins beyond the newest 50");
+  }
+  return rows;
+}
+
+/**
+ * The messages that stand, each once, in order. Where Slack keeps edits and deletions, they are records of their own.
+ * Each message gets its `changes`.
+ */
+function presentMessages(records) {
+  const messages = new Map();
+  const changes = [];
+  const sorted = records.filter(({ ts }) => ts).sort((one, other) => Number(one.ts) - Number(other.ts));
+  for (const record of sorted) {
+    if (record.subtype === "message_changed" || record.subtype === "message_deleted") changes.push(record);
+    else if (!NOTICE.test(record.subtype ?? "")) messages.set(record.ts, { ...record, changes: [] });
+  }
+
+  for (const change of changes) {
+    const before = change.previous ?? change.original;
+    const ts = change.original_ts ?? before?.ts;
+    if (change.subtype === "message_deleted") messages.delete(ts);
+    else if (before?.text && before.text !== change.text) messages.get(ts)?.changes.push({ ...change, before });
+  }
+  return messages.values();
+}
+
+/** An export has no files, only links. Apps often leave `text` empty. */
+function markupOf({ text, changes, comment, blocks, attachments, files }) {
+  const ofBlocks = () => (blocks ?? []).map((block) => block.text?.text);
+  const ofAttachments = () => (attachments ?? []).map((one) => [one.pretext, one.title, one.text].filter(Boolean).join("\n") || one.fallback);
+  const words = changes.at(-1)?.text || text || comment?.comment;
+
+  // Not `url_private`, which carries a token for all files of the export.
+  const links = (files ?? []).map(({ name, permalink }) => (name && permalink ? `<${permalink}|${name}>` : name));
+  return [...(words ? [words] : [...ofBlocks(), ...ofAttachments()]), ...links].filter(Boolean).join("\n");
+}
+
+/** Slack's messages can be longer than Stoa's. */
+function textParts(text) {
+  const parts = [];
+  for (let rest = text; rest.trim() !== ""; rest = rest.slice(parts.at(-1).length)) parts.push(clip(rest, TEXT_BYTES_MAX));
+  return parts;
+}
+
+function editsOf({ ts, edited, changes }, names) {
+  // The time of an edit has only whole seconds.
+  const notBeforeSending = (time) => Math.max(millis(time), millis(ts));
+  if (changes.length === 0) return edited?.ts ? { editedAt: notBeforeSending(edited.ts) } : {};
+
+  // The forms of one message have to fit into a request.
+  const bytes = TEXT_BYTES_MAX / (changes.length > 10 ? 8 : 1);
+  const form = (change) => ({
+    content: { text: { text: clip(plainText(change.before.text, names), bytes) } },
+    until: notBeforeSending(change.ts),
+  });
+  return { earlierForms: changes.slice(-EDITS_MAX).map(form) };
+}
+
+function reactionsOf({ reactions }, mayWrite, leaveOut) {
+  const given = new Map();
+  const kept = [];
+  for (const { name, users } of reactions ?? []) {
+    const reaction = emoji(name);
+    const fits = kept.length < REACTIONS_MAX && Buffer.byteLength(reaction) <= REACTION_BYTES_MAX;
+    const accepted = [];
+    for (const user of users ?? []) {
+      const hasRoom = given.has(user) ? given.get(user) < REACTIONS_PER_USER_MAX : given.size < REACTING_USERS_MAX;
+      if (fits && hasRoom && mayWrite(user)) {
+        given.set(user, (given.get(user) ?? 0) + 1);
+        accepted.push(user);
+      } else {
+        leaveOut("reactions beyond the limits");
+      }
+    }
+    if (accepted.length > 0) kept.push({ reaction, users: accepted });
+  }
+  return kept;
+}

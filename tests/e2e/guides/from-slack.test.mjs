@@ -1,0 +1,120 @@
+// The Slack converter of docs/chat/import.md, with a small export that is made up here.
+
+import { strict as assert } from "node:assert";
+import { execFile } from "node:child_process";
+import { cp, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+
+import { backendToken, ok, rest, words } from "../../harness/chat.mjs";
+import { ROOT } from "../../harness/node.mjs";
+import { extended, extendedStage } from "../../harness/scenario.mjs";
+
+const shared = extendedStage();
+const token = backendToken();
+
+const ts = (second, micros = 100) => `${1_700_000_000 + second}.${String(micros).padStart(6, "0")}`;
+const said = (second, user, text, more = {}) => ({ type: "message", user, text, ts: ts(second), ...more });
+const ofBot = (second, more) => ({ type: "message", subtype: "bot_message", bot_id: "B1", username: "Builds", ts: ts(second), ...more });
+
+/** More than one request holds, between a root and its last reply. */
+const FILLER = Array.from({ length: 520 }, (_, index) => said(100 + index, "U2", `filler ${index}`));
+
+const EXPORT = {
+  "users.json": [
+    { id: "U1", name: "ada", profile: { display_name: "Ada", title: "Engines" } },
+    { id: "U2", name: "bob", profile: { display_name: "", real_name: "Bob B" } },
+    { id: "U3", name: "cyd", deleted: true, profile: {} },
+  ],
+  "channels.json": [
+    { id: "C1", name: "général", created: "1690000000", creator: "U3", members: ["U1", "U2", "U3"], pins: [{ id: ts(1) }], purpose: { value: "Q &amp; A" } },
+    { id: "C2", name: "old", created: 1_690_000_000, creator: "U1", is_archived: true, members: [] },
+  ],
+  "groups.json": [{ id: "G1", name: "plans", created: 1_690_000_000, creator: "U1", members: ["U1"] }],
+  "mpims.json": [{ id: "G2", name: "mpdm-ada--bob-1", created: 1_690_000_000, creator: "U2", members: ["U1", "U2"] }],
+  "dms.json": [{ id: "D1", members: ["U2", "U1"] }, { id: "D2", members: ["U1", "U1"] }],
+  "général/2023-11-14.json": [
+    said(2, "U2", "<!here> <https://example.org/a?b=1&amp;c=:wave:|plan>, <mailto:b@example.org|b@example.org> `:wave:` &amp;lt;", {
+      thread_ts: ts(1),
+      edited: { user: "U2", ts: ts(2, 0) },
+    }),
+    said(0, "U2", "<@U2> has joined the channel", { subtype: "channel_join" }),
+    said(1, "U1", "Hi <@U2> :wave:, see <#C2|>", {
+      thread_ts: ts(1),
+      reactions: [{ name: "wave::skin-tone-3", users: ["U2", "W9"] }, { name: "ours", users: ["U1"] }],
+    }),
+    ofBot(3, { text: "", attachments: [{ fallback: "Build passed" }] }),
+    said(4, "U3", "", { files: [{ name: "a.pdf", permalink: "https://example.org/f", url_private: "https://example.org/f?t=secret" }] }),
+    said(5, "U1", "its root is older than the export", { thread_ts: ts(-9) }),
+  ],
+  "général/2023-11-15.json": [...FILLER, said(900, "U1", "late", { subtype: "thread_broadcast", thread_ts: ts(1) })],
+  "plans/2023-11-14.json": [
+    said(1, "U1", "at ten"),
+    said(2, "U1", "wrong channel"),
+    said(3, "U1", "at ten", { subtype: "message_changed", original_ts: ts(1), previous: { text: "at nine" } }),
+    said(4, "U1", "", { subtype: "message_deleted", original_ts: ts(2), previous: { text: "wrong channel" } }),
+  ],
+  "mpdm-ada--bob-1/2023-11-14.json": [said(1, "U2", "é".repeat(9_000))],
+  "D1/2023-11-14.json": [said(1, "U2", "lunch?"), ofBot(2, { text: "a third party" })],
+};
+
+/** The real package has 28 MB of pictures. */
+const EMOJI = [{ short_names: ["wave"], unified: "1F44B", skin_variations: { "1F3FC": { unified: "1F44B-1F3FC" } } }];
+
+async function save(folder, files) {
+  for (const [name, content] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, name)), { recursive: true });
+    await writeFile(join(folder, name), JSON.stringify(content));
+  }
+}
+
+extended("a Slack export is tried, imported and imported again, and everything is there once", shared, async () => {
+  const { node } = shared;
+  const cwd = join(node.data, "from-slack");
+  await cp(join(ROOT, "examples/from-slack"), cwd, { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+  await save(cwd, { "node_modules/emoji-datasource/index.json": EMOJI });
+  await save(join(cwd, "export"), EXPORT);
+
+  const env = { ...process.env, STOA_URL: node.http, STOA_TOKEN: token };
+  const run = (...flags) =>
+    new Promise((done) => {
+      execFile(process.execPath, ["import.mjs", ...flags, "export"], { cwd, env }, (error, out, log) => done([error?.code ?? 0, out + log]));
+    });
+  const get = (path) => ok(node, "GET", path, { token });
+  const history = async (id, query = "") => (await get(`/conversations/${id}/messages?from=1&limit=5${query}`)).messages;
+
+  const [tried, prediction] = await run("--dry-run");
+  assert.equal(tried, 0, prediction);
+  assert.equal((await rest(node, "GET", "/accounts/U1", { token })).status, 404);
+  const [status, totals] = await run();
+  assert.equal(status, 0, totals);
+  assert.ok(prediction.startsWith(totals), prediction);
+  assert.match(totals, /^messages created: 530$/m);
+  assert.match(totals, /^left out: conversations with oneself: 1\nleft out: messages of a third party in direct messages: 1$/m);
+  assert.doesNotMatch((await run())[1], /created|refused/);
+
+  const general = await history("g:C1");
+  assert.deepEqual(general.map((message) => [message.sender, words(message), message.options.thread]), [
+    ["U1", "Hi @Bob B 👋, see #old", undefined],
+    ["U2", "@here plan (https://example.org/a?b=1&c=:wave:), b@example.org `:wave:` &lt;", "1"],
+    ["B1", "Build passed", undefined],
+    ["U3", "a.pdf (https://example.org/f)", undefined],
+    ["U1", "its root is older than the export", undefined],
+  ]);
+  assert.deepEqual([general[0].reactions, general[0].pinned, general[1].edits], [{ "👋🏼": 2, ":ours:": 1 }, true, 1]);
+  assert.deepEqual((await history("g:C1", "&thread=1")).map(({ seq }) => seq), ["2", "526"]);
+
+  const { owner, members, about } = await get("/groups/C1");
+  assert.deepEqual([owner, members, about], ["U1", 2, "Q & A"]);
+  assert.equal((await get("/groups/G2")).name, "Ada, Bob B");
+  assert.equal((await rest(node, "GET", "/groups/G1?as=U2", { token })).status, 404);
+  assert.equal((await get("/profiles?users=B1")).profiles[0].name, "Builds");
+  assert.deepEqual((await history("g:G1")).map(words), ["at ten"]);
+  assert.deepEqual((await get("/conversations/g:G1/messages/1/edits")).edits.map(words), ["at nine"]);
+  assert.equal((await history("g:G2")).map(words).join(""), "é".repeat(9_000));
+  assert.deepEqual((await history("c:U1:U2")).map(words), ["lunch?"]);
+
+  await save(join(cwd, "export"), { "plans/2099-01-01.json": [said(2_400_000_000, "U1", "from the future")] });
+  const [failed, refusals] = await run("--dry-run");
+  assert.equal(failed, 1);
+  assert.match(refusals, /^refused: plans at 2099-.*is in the future/m);
+});
