@@ -159,13 +159,15 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "chat",
         sources: &[
-            "im/", "state/chat/", "proto/src/im", "state/machine/src/chat",
+            "im/", "state/chat/", "state/folding/", "proto/src/im", "state/machine/src/chat",
+            "state/machine/src/exports/",
             "state/machine/src/reports/", "node/src/search_index.", "im/schema/",
-            "im/server/src/viewers.",
+            "im/server/src/viewers.", "state/machine/src/erasures/",
+            "state/machine/src/audience.", "state/machine/src/gifts/", "state/machine/src/envelopes/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",
-            "e2e/sdk/conformance.",
+            "e2e/sdk/conformance.", "e2e/guides/from-slack.",
         ],
     },
     Part {

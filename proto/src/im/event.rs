@@ -116,6 +116,18 @@ pub enum ImportResult {
         /// The users that failed, with reasons.
         failed: Vec<(UserId, Reject)>,
     },
+    /// The group existed, and some members still could not be added.
+    ExistsWithout {
+        /// The users that failed, with reasons.
+        failed: Vec<(UserId, Reject)>,
+    },
+    /// The message was refused, and its place in the conversation is kept for it.
+    RefusedInPlace {
+        /// The sequence number that it will have.
+        seq: Sequence,
+        /// The reason.
+        reject: Reject,
+    },
 }
 
 /// What became of a request.
@@ -166,7 +178,7 @@ pub enum GroupPart {
 /// What happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Event {
-    /// A message came. For its sender it also means: read up to here.
+    /// A message came. Its sender has read up to it, or up to its `sender_read`.
     Message {
         /// In which conversation.
         conversation: ConversationId,
@@ -305,4 +317,40 @@ pub enum Event {
     },
     /// A user's oldest cursor in a thread made room for a new one.
     ThreadCursorEvicted,
+    /// A scheduled message was refused when its time came.
+    ScheduleFailed {
+        /// Its sender.
+        user: UserId,
+        /// Its key.
+        key: ClientKey,
+        /// Where it was to go.
+        conversation: ConversationId,
+        /// The reason.
+        reject: Reject,
+    },
+    /// A user has read a thread up to somewhere.
+    ThreadRead {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// The user.
+        user: UserId,
+        /// The thread's root.
+        root: Sequence,
+        /// The user's cursor in the thread.
+        thread_read: Sequence,
+        /// The user's read cursor in the conversation, which has not moved.
+        read: Sequence,
+        /// The user's delivery cursor, which has not moved.
+        delivered: Sequence,
+    },
+    /// A user's oldest request key made room for a new one before its time.
+    RequestKeyEvicted,
+    /// Messages were changed at once, since all that a user wrote is removed. It stands for their
+    /// `MessageChanged`, of which clients would get too many.
+    MessagesChanged {
+        /// In which conversation.
+        conversation: ConversationId,
+        /// Their new wholes.
+        messages: Vec<Message>,
+    },
 }

@@ -29,14 +29,18 @@ pub const PINS_MAX: usize = 50;
 pub const PAGE_MAX: usize = 100;
 /// Most accounts or members in one command of an import.
 pub const IMPORT_MAX: usize = 500;
+/// Most earlier forms and users' reactions in one command of an import, and so of one message.
+pub const IMPORT_EXTRAS_MAX: usize = 2_000;
 /// Most messages and conversations that one search looks at; it goes on from there when asked
 /// again.
 pub const SEARCH_ROWS_MAX: usize = 5_000;
 /// Longest words to search for, in bytes.
-pub const SEARCH_BYTES_MAX: usize = 128;
+pub const SEARCH_BYTES_MAX: usize = 2_048;
 /// How long a client key is remembered at least. Keys live in buckets of this length, and two are
 /// kept.
 pub const KEYS_KEPT: Duration = Duration::from_hours(24 * 7);
+/// Most request keys of an account; the oldest is forgotten for a new one.
+pub const REQUEST_KEYS_MAX: u64 = 1_000;
 /// Most threads in which an account has a cursor; the one that it touched longest ago is forgotten
 /// for a new one.
 pub const THREAD_CURSORS_MAX: u32 = 1_000;
@@ -102,6 +106,8 @@ pub const NOTICE_BYTES_MAX: usize = 4 * 1024;
 pub const MEMBERS_MAX: u32 = 10_000;
 /// Most members of a community.
 pub const COMMUNITY_MEMBERS_MAX: u32 = 100_000;
+/// Most channels of a community. Removing a member changes all of them in one command.
+pub const CHANNELS_MAX: usize = 50;
 /// Most administrators of a group.
 pub const ADMINS_MAX: u32 = 50;
 /// Most custom fields of a member.

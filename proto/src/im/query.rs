@@ -13,7 +13,7 @@ use super::{
     account::{Account, AccountCounts, AccountState, Credential, DeviceInfo, Profile, Settings},
     command::ScheduledMessage,
     conversation::{Entity, Head, UserConversation},
-    group::{Attribute, Ban, Group, JoinRequest, Member, Pin},
+    group::{Attribute, Ban, Channel, Group, JoinRequest, Member, Pin},
     id::{ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
     live_chat::{LiveChatId, LiveChatLease},
     message::{Edit, Message},
@@ -164,6 +164,8 @@ pub enum QueryKind {
     Attributes(GroupId),
     /// Counters. Members only.
     Counters(GroupId),
+    /// The channels of a community that the viewer may see, the oldest first. Members only.
+    Channels(GroupId),
     /// When housekeeping has something to do next. Back end only.
     NextDue,
     /// A live chat's lease, if any. Back end only.
@@ -378,6 +380,8 @@ pub struct GroupView {
     pub head: Head,
     /// The viewer's part in it, if it is a member.
     pub member: Option<Member>,
+    /// Present if it is a channel.
+    pub channel: Option<Channel>,
 }
 
 /// Part of a list, by key.
@@ -444,6 +448,8 @@ pub struct UnreadTotal {
     pub badge: u64,
     /// Conversations with unread messages.
     pub conversations: u32,
+    /// Unread replies in followed threads, which the other fields leave out.
+    pub thread_unread: u64,
 }
 
 /// Whether a token is good.
@@ -536,6 +542,8 @@ pub enum Answer {
     Attributes(BTreeMap<String, Attribute>),
     /// To `Counters`.
     Counters(BTreeMap<String, i64>),
+    /// To `Channels`.
+    Channels(Vec<GroupView>),
     /// To `NextDue`.
     NextDue(Option<LogTime>),
     /// To `LiveChat`.

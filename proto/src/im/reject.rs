@@ -128,6 +128,8 @@ pub enum LimitKind {
     LiveRestrained,
     /// Scheduled messages of an account.
     Scheduled,
+    /// Channels of a community.
+    Channels,
 }
 
 impl LimitKind {
@@ -154,6 +156,7 @@ impl LimitKind {
             Self::LiveRooms => "live chats",
             Self::LiveRestrained => "muted or banned users",
             Self::Scheduled => "scheduled messages",
+            Self::Channels => "channels",
         }
     }
 }
@@ -328,6 +331,15 @@ pub enum Reject {
     /// A message was scheduled too far ahead.
     #[error("at: a message can be scheduled at most a year ahead")]
     TooFarAhead,
+    /// A scheduled message cannot be cancelled or replaced, because it has gone out.
+    #[error("the scheduled message has been sent")]
+    AlreadySent,
+    /// A channel takes this from its community.
+    #[error("a channel follows its community in this; do it in {community}")]
+    FollowsCommunity {
+        /// The community.
+        community: GroupId,
+    },
 }
 
 impl From<Reject> for NodeError {
@@ -362,7 +374,7 @@ impl Reject {
             Self::Banned { .. } => ErrorCode::Banned,
             Self::Muted { .. } => ErrorCode::Muted,
             Self::OwnerStays => ErrorCode::OwnerStays,
-            Self::KindForbids => ErrorCode::KindForbids,
+            Self::KindForbids | Self::FollowsCommunity { .. } => ErrorCode::KindForbids,
             Self::AttributeChanged { .. } => ErrorCode::AttributeChanged,
             Self::CounterOverflow => ErrorCode::CounterOverflow,
             Self::KeyUsed => ErrorCode::KeyUsed,
@@ -374,6 +386,7 @@ impl Reject {
             Self::Length { .. } => ErrorCode::FieldLength,
             Self::TooMany { .. } => ErrorCode::TooMany,
             Self::OutOfOrder => ErrorCode::OutOfOrder,
+            Self::AlreadySent => ErrorCode::AlreadySent,
             Self::NestedThread { .. } | Self::TooFarAhead => ErrorCode::MalformedRequest,
         }
     }

@@ -31,7 +31,8 @@ impl VerifiedActor {
             }
             Actor::Backend { user: None } => Ok(Self::backend()),
             Actor::Backend { user: Some(user) }
-                if tx.level < Level::RELEASE_0_4 || is_administration(&command.action) =>
+                if tx.level < Level::RELEASE_0_4
+                    || is_administration(command.action.unguarded()) =>
             {
                 Self::backend_for(tx, user)
             }
@@ -104,6 +105,7 @@ const fn is_administration(action: &Action) -> bool {
             | Action::ImportFriends { .. }
             | Action::ImportGroups { .. }
             | Action::ImportMessages { .. }
+            | Action::ImportHistory { .. }
             | Action::Configure(_)
             | Action::Expire { .. }
             | Action::Live { .. }

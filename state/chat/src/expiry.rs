@@ -40,6 +40,12 @@ pub(crate) enum ExpiryTask {
     ThreadCursors { user: UserId, conversation: ConversationId },
     /// A scheduled message is sent, or its refusal is no longer listed.
     Scheduled { user: UserId, key: ClientKey },
+    /// Request keys of a user have become too old.
+    RequestKeys(UserId),
+    /// The members of a community after this one come into a new channel.
+    FillChannel { channel: GroupId, after: UserId },
+    /// A new member of a community comes into its channels.
+    JoinChannels { community: GroupId, user: UserId },
 }
 
 /// Schedules a task.

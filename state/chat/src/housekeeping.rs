@@ -17,7 +17,8 @@ use crate::{
     expiry::{ExpiryTask, reschedule_trim, schedule, unschedule},
     group, idempotency,
     key::{self, Key, Rest, table},
-    live_chat_lease, message_edit, relation, scheduled, thread, thread_cursor,
+    live_chat_lease, message, message_edit, relation, request_key, scheduled, thread,
+    thread_cursor,
     tx::{self, Tx},
 };
 
@@ -95,6 +96,13 @@ fn work(tx: &mut Tx<'_>, task: &ExpiryTask, budget: usize) -> (usize, bool) {
         }
         ExpiryTask::ThreadCursors { user, conversation } => {
             thread_cursor::forget_unseen(tx, user, conversation, budget)
+        }
+        ExpiryTask::RequestKeys(user) => request_key::forget_old(tx, user, budget),
+        ExpiryTask::FillChannel { channel, after } => {
+            (group::channel::fill(tx, channel, Some(after), budget), true)
+        }
+        ExpiryTask::JoinChannels { community, user } => {
+            (group::channel::join_all(tx, community, user), true)
         }
         ExpiryTask::Scheduled { user, key } => (scheduled::on_due(tx, user, *key), true),
     }
@@ -187,12 +195,7 @@ fn remove_message(
     if message.pinned {
         tx.remove(key::pin(conversation, message.seq));
     }
-    if message.options.mentions.all {
-        tx.remove(key::mention(conversation, None, message.seq));
-    }
-    for user in &message.options.mentions.users {
-        tx.remove(key::mention(conversation, Some(user), message.seq));
-    }
+    message::unindex_mentions(tx, conversation, message);
     if matches!(message.body, Body::Gone { .. }) {
         tx.remove(key::gone(conversation, message.seq));
     }

@@ -13,7 +13,7 @@ use proto::{
         account::AccountCounts,
         command::ScheduledMessage,
         conversation::{ChangeHead, Entity},
-        group::{Attribute, Ban, JoinRequest, Pin},
+        group::{Attribute, Ban, Channel, JoinRequest, Pin},
         id::{ClientKey, ConversationId},
         message::Edit,
         relation::FriendGroups,
@@ -23,7 +23,11 @@ use proto::{
 };
 
 use crate::{
-    expiry::ExpiryTask, idempotency::CompletedRequest, live_chat_lease::LeaseCount, thread::Thread,
+    expiry::ExpiryTask,
+    idempotency::CompletedRequest,
+    live_chat_lease::LeaseCount,
+    request_key::{KeyRange, Outcome},
+    thread::Thread,
     thread_cursor::ThreadCursor,
 };
 
@@ -85,6 +89,12 @@ pub(crate) mod table {
     pub(crate) const SENT_LATER: u8 = b'y';
     pub(crate) const PEER_MOVED: u8 = b'P';
     pub(crate) const PROFILE_CHANGED: u8 = b'N';
+    pub(crate) const CHANNEL: u8 = b'&';
+    pub(crate) const COMMUNITY_CHANNEL: u8 = b'*';
+    pub(crate) const ERASED: u8 = b'!';
+    pub(crate) const REQUEST_KEY: u8 = b'#';
+    pub(crate) const REQUEST_KEY_ORDER: u8 = b'$';
+    pub(crate) const REQUEST_KEY_RANGE: u8 = b'%';
 }
 
 /// The key of a row that holds a `T`.
@@ -176,6 +186,11 @@ pub(crate) fn tokens_revoked(user: &UserId) -> Row<LogTime> {
     Key::of(table::TOKENS_REVOKED).user(user).row()
 }
 
+/// A deleted account whose person asked to be erased.
+pub(crate) fn erased(user: &UserId) -> Row<()> {
+    Key::of(table::ERASED).user(user).row()
+}
+
 pub(crate) fn profile(user: &UserId) -> Row<Profile> {
     Key::of(table::PROFILE).user(user).row()
 }
@@ -253,6 +268,16 @@ pub(crate) fn group(group: &GroupId) -> Row<Group> {
     Key::of(table::GROUP).text(group.as_str()).row()
 }
 
+/// Only a group that is a channel has it.
+pub(crate) fn channel(group: &GroupId) -> Row<Channel> {
+    Key::of(table::CHANNEL).text(group.as_str()).row()
+}
+
+/// The index of channels by community.
+pub(crate) fn community_channel(community: &GroupId, channel: &GroupId) -> Row<()> {
+    Key::of(table::COMMUNITY_CHANNEL).text(community.as_str()).text(channel.as_str()).row()
+}
+
 pub(crate) fn head(conversation: &ConversationId) -> Row<Head> {
     Key::of(table::HEAD).conversation(conversation).row()
 }
@@ -294,6 +319,20 @@ pub(crate) fn completed_request(
     key: ClientKey,
 ) -> Row<CompletedRequest> {
     Key::of(table::DONE).number(bucket).conversation(conversation).user(user).raw(&key.0).row()
+}
+
+/// What came of a user's request with a key.
+pub(crate) fn request_key(user: &UserId, key: ClientKey) -> Row<Outcome> {
+    Key::of(table::REQUEST_KEY).user(user).raw(&key.0).row()
+}
+
+/// A user's request keys in the order of their use, with its time.
+pub(crate) fn request_key_order(user: &UserId, number: u64) -> Row<(ClientKey, LogTime)> {
+    Key::of(table::REQUEST_KEY_ORDER).user(user).number(number).row()
+}
+
+pub(crate) fn request_key_range(user: &UserId) -> Row<KeyRange> {
+    Key::of(table::REQUEST_KEY_RANGE).user(user).row()
 }
 
 pub(crate) fn edit(conversation: &ConversationId, seq: Sequence, number: u16) -> Row<Edit> {
@@ -404,7 +443,7 @@ pub(crate) fn scheduled(user: &UserId, key: ClientKey) -> Row<ScheduledMessage> 
     Key::of(table::SCHEDULED).user(user).raw(&key.0).row()
 }
 
-/// A message that was scheduled. It moved no cursor, and must not count as unread for its sender.
+/// A message that its sender's cursor did not follow, and that must not count as unread for them.
 pub(crate) fn sent_later(conversation: &ConversationId, sender: &UserId, seq: Sequence) -> Row<()> {
     Key::of(table::SENT_LATER).conversation(conversation).user(sender).number(seq.0).row()
 }

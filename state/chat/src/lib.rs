@@ -57,8 +57,8 @@
 //!   membership.
 //! - Nothing is written per member when a message comes: unread is derived (`head.counted` less
 //!   what the reader's cursor has counted), devices find moved conversations by their heads.
-//!   Sending counts as reading, unless it was scheduled. A reply in a thread is counted and read in
-//!   its thread alone.
+//!   Sending reads as far as its sender had seen. A reply in a thread is counted and read in its
+//!   thread alone.
 //! - A user's change log has one row for each thing that changed, and a floor under what was
 //!   forgotten.
 //!
@@ -77,13 +77,16 @@
 //! also the other's account and block), and writes message, head, member and key.
 //!
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
-//! `group` and its modules; `message` sending; `import` history; `content` content validation;
+//! `group` and its modules; `message` sending; `import` and `message_import` history;
+//! `community` its channels; `content` content validation;
 //! `message_edit` edits, recalls, reactions and pins; `reaction` their spellings; `mute` what
 //! a mute covers;
 //! `conversation` cursors and settings; `thread` replies; `thread_cursor` who has read and
 //! follows them; `scheduled` messages that are sent later;
-//! `idempotency` client keys; `expiry` scheduled tasks; `housekeeping` their runner; `query`
+//! `guard` conditions of late and repeated requests; `request_key` their keys;
+//! `idempotency` the keys of sends; `expiry` scheduled tasks; `housekeeping` their runner; `query`
 //! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
+//! `traces` all that a user wrote;
 //! `key`, `tx` rows; `invariant` consistency checks.
 #![no_std]
 extern crate alloc;
@@ -93,10 +96,12 @@ extern crate std;
 mod account;
 mod actor;
 mod check;
+mod community;
 mod content;
 mod conversation;
 mod expiry;
 mod group;
+mod guard;
 mod housekeeping;
 mod idempotency;
 mod import;
@@ -105,6 +110,7 @@ mod key;
 mod live_chat_lease;
 mod message;
 mod message_edit;
+mod message_import;
 mod mute;
 mod offline;
 mod people;
@@ -112,10 +118,12 @@ mod profile;
 mod query;
 mod reaction;
 mod relation;
+mod request_key;
 mod scheduled;
 mod session;
 mod thread;
 mod thread_cursor;
+mod traces;
 mod tx;
 
 use alloc::vec::Vec;
@@ -126,9 +134,11 @@ use proto::{
     store::{Batch, View},
     time::LogTime,
 };
+pub use state_folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 
 use crate::{actor::VerifiedActor, message::Timing, tx::Tx};
 pub use crate::{
+    import::mark_erased,
     invariant::{Rule, Violation, check_invariants},
     offline::ChatRows,
     people::{FINDABLE_FIELD, FoundPeople, PeopleSearch},
@@ -138,12 +148,15 @@ pub use crate::{
         search::{
             MessagePlace, SearchMethod,
             indexed::{CandidateQuery, SearchIndex},
-            matcher::{Matcher, folded, plain_text, without_marks},
+            matcher::{Matcher, plain_text},
             search,
             source::{ConversationExtent, MessageWrite},
         },
     },
     thread_cursor::ThreadCursor,
+    traces::{
+        Trace, TraceKind, TracePage, check_may_remove_traces, find_traces, remove_traces, retire_id,
+    },
 };
 
 /// [`apply_at_level`] with the rules of [`Level::MAX`].
@@ -176,6 +189,7 @@ pub fn apply_at_level(
 ) -> Result<CommandOutput, Reject> {
     let mut tx = Tx::new(view, batch, at, level);
     let reply = dispatch(&mut tx, command)?;
+    group::channel::follow_events(&mut tx);
     let (own, events): (Batch, Vec<Event>) = tx.finish();
     batch.merge(own);
     Ok(CommandOutput { reply, events })
@@ -189,34 +203,48 @@ pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
 
 fn dispatch(tx: &mut Tx<'_>, command: &Command) -> Result<Reply, Reject> {
     let asker = VerifiedActor::new(tx, command)?;
-    mute::check(tx, &asker, &command.action)?;
     match &command.action {
-        Action::Account { user, action } => account::act(tx, &asker, user, action),
-        Action::ImportAccounts { accounts } => account::import(tx, &asker, accounts),
-        Action::Relation { peer, action } => relation::act(tx, &asker, peer, action),
-        Action::FriendGroup(action) => relation::friend_group::act(tx, &asker, action),
-        Action::Group { group, action } => group::act(tx, &asker, group, action),
-        Action::Send(send) => message::send(tx, &asker, send, Timing::Now),
+        Action::Guarded { guard, action } => guard::act(tx, &asker, guard, action),
+        action => act(tx, &asker, action, Timing::Now),
+    }
+}
+
+/// Applies an action that has no guard, or whose guard is satisfied. `timing` is for a send.
+fn act(
+    tx: &mut Tx<'_>,
+    asker: &VerifiedActor,
+    action: &Action,
+    timing: Timing,
+) -> Result<Reply, Reject> {
+    mute::check(tx, asker, action)?;
+    match action {
+        Action::Guarded { .. } => Err(Reject::NotPermitted),
+        Action::Account { user, action } => account::act(tx, asker, user, action),
+        Action::ImportAccounts { accounts } => account::import(tx, asker, accounts),
+        Action::Relation { peer, action } => relation::act(tx, asker, peer, action),
+        Action::FriendGroup(action) => relation::friend_group::act(tx, asker, action),
+        Action::Group { group, action } => group::act(tx, asker, group, action),
+        Action::Send(send) => message::send(tx, asker, send, timing),
         Action::Message { conversation, seq, action } => {
-            message_edit::act(tx, &asker, conversation, *seq, action)
+            message_edit::act(tx, asker, conversation, *seq, action)
         }
         Action::Conversation { conversation, action } => {
-            conversation::act(tx, &asker, conversation, action)
+            conversation::act(tx, asker, conversation, action)
         }
-        Action::Configure(settings) => configure(tx, &asker, settings),
-        Action::Live { room, action } => live_chat_lease::act(tx, &asker, room, action),
-        Action::Expire { rows } => housekeeping::expire(tx, &asker, *rows),
-        Action::ImportFriends { friends } => import::friends(tx, &asker, friends),
-        Action::ImportGroups { groups } => import::groups(tx, &asker, groups),
+        Action::Configure(settings) => configure(tx, asker, settings),
+        Action::Live { room, action } => live_chat_lease::act(tx, asker, room, action),
+        Action::Expire { rows } => housekeeping::expire(tx, asker, *rows),
+        Action::ImportFriends { friends } => import::friends(tx, asker, friends),
+        Action::ImportGroups { groups } => import::groups(tx, asker, groups),
         Action::ImportMessages { conversation, messages } => {
-            import::messages(tx, &asker, conversation, messages)
+            import::messages(tx, asker, conversation, messages)
         }
-        Action::DeliveredMany(cursors) => conversation::delivered_many(tx, &asker, cursors),
-        Action::Schedule { send, at } => scheduled::schedule(tx, &asker, send, *at),
-        Action::CancelScheduled(key) => {
-            scheduled::remove(tx, asker.user()?, *key);
-            Ok(Reply::Done)
+        Action::ImportHistory { conversation, rows } => {
+            message_import::import(tx, asker, conversation, rows)
         }
+        Action::DeliveredMany(cursors) => conversation::delivered_many(tx, asker, cursors),
+        Action::Schedule { send, at } => scheduled::schedule(tx, asker, send, *at),
+        Action::CancelScheduled(key) => scheduled::cancel(tx, asker.user()?, *key),
     }
 }
 

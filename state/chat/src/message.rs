@@ -21,19 +21,25 @@ use proto::{
 use crate::{
     actor::VerifiedActor,
     check, content,
+    conversation::counted_at,
     expiry::{self, ExpiryTask},
     idempotency::{self, CompletedRequest},
     key,
-    mute::is_banned,
+    mute::{is_banned, muted_until},
     thread::OpenThread,
     tx::{self, Tx},
 };
+
+/// Most messages that a sender's cursor passes because they are no news to the sender.
+const PASSED_MAX: u64 = 16;
 
 /// When a message is sent, seen from its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Timing {
     /// The sender is there, so sending counts as reading.
     Now,
+    /// The sender had seen the messages up to this one.
+    Seen(Sequence),
     /// The sender has not seen what came meanwhile.
     Scheduled,
 }
@@ -56,7 +62,7 @@ pub(crate) fn send(
     }
     content::check(&send.content)?;
     content::check_options(&send.options)?;
-    let (mut head, mut member) = match conversation {
+    let (mut head, member) = match conversation {
         ConversationId::Private(pair) => may_send_private(tx, asker, pair, conversation)?,
         ConversationId::Group(_) => may_send_group(tx, asker, conversation, &send.options)?,
     };
@@ -77,19 +83,23 @@ pub(crate) fn send(
         key: send.key,
         options: send.options.clone(),
     };
-    append(tx, conversation, &mut head, letter, send.content.clone());
-    if timing == Timing::Scheduled {
+    let read = match (&thread, &member) {
+        (Some(thread), _) => thread.cursor_after_reply(tx, user, seq, timing),
+        (None, Some(member)) => cursor_after_send(tx, conversation, (user, member), seq, timing),
+        (None, None) => seq,
+    };
+    let sender_read = (read < seq).then_some(read);
+    append(tx, conversation, &mut head, letter, send.content.clone(), sender_read);
+    if sender_read.is_some() || timing == Timing::Scheduled {
         tx.put(key::sent_later(conversation, user, seq), &());
     }
+
     if let Some(thread) = thread {
-        thread.add_reply(tx, &mut head, user, &send.options, timing);
+        thread.add_reply(tx, &mut head, user, &send.options, read);
     } else {
         index_mentions(tx, conversation, seq, &send.options);
-        if let Some(member) = member.as_mut().filter(|_| timing == Timing::Now) {
-            member.read = seq;
-            member.read_counted = head.counted;
-            member.delivered = seq;
-            tx.put(key::member(conversation, user), member);
+        if let Some(member) = member.filter(|_| timing != Timing::Scheduled) {
+            move_sender_cursor(tx, conversation, &head, (user, member), read);
         }
     }
     tx.put(key::head(conversation), &head);
@@ -97,6 +107,50 @@ pub(crate) fn send(
     let at = tx.at;
     idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
     Ok(Reply::Sent { seq, at, duplicate: false })
+}
+
+/// Where a member's read cursor is after sending the message `seq`.
+fn cursor_after_send(
+    tx: &Tx<'_>,
+    conversation: &ConversationId,
+    (sender, member): (&UserId, &Member),
+    seq: Sequence,
+    timing: Timing,
+) -> Sequence {
+    let read = match timing {
+        Timing::Now => return seq,
+        Timing::Scheduled => return member.read,
+        Timing::Seen(seen) => member.read.max(seen),
+    };
+
+    let is_news = |between| {
+        tx.read(&key::message(conversation, Sequence(between))).is_some_and(|message| {
+            message.options.thread.is_none() && message.sender.is_some_and(|other| other != *sender)
+        })
+    };
+    let mut unseen = read.next().0..seq.0;
+    if unseen.end - unseen.start > PASSED_MAX || unseen.any(is_news) { read } else { seq }
+}
+
+/// Moves the cursors of the member who sent the head's last message.
+fn move_sender_cursor(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &Head,
+    (sender, mut member): (&UserId, Member),
+    read: Sequence,
+) {
+    if read > member.read {
+        member.read = read;
+        member.read_counted = counted_at(tx, conversation, head, read);
+        member.delivered = member.delivered.max(read);
+        tx.put(key::member(conversation, sender), &member);
+    }
+
+    // Older clients take their own message for a read mark, until they sync.
+    if read < head.head {
+        tx.changed(sender, Entity::Conversation(conversation.clone()));
+    }
 }
 
 /// The head, and the sender's part, of a private conversation that it may write to; opened if it
@@ -219,10 +273,20 @@ fn may_send_group(
         }
         (None, _) => return Err(Reject::NotMember { user: user.clone() }),
     };
-    if options.mentions.all && role == Role::Member && !is_private_group(tx, conversation) {
-        return Err(Reject::NotPermitted);
+    if options.mentions.all {
+        check_may_mention_all(tx, conversation, role)?;
     }
     Ok((head, member))
+}
+
+/// Refuses a role that may not mention all members.
+pub(crate) fn check_may_mention_all(
+    tx: &Tx<'_>,
+    conversation: &ConversationId,
+    role: Role,
+) -> Result<(), Reject> {
+    let is_open = || conversation.group().is_none() || is_private_group(tx, conversation);
+    if role > Role::Member || is_open() { Ok(()) } else { Err(Reject::NotPermitted) }
 }
 
 /// Refuses a sender from outside a group who could not write there as a new member either.
@@ -230,7 +294,7 @@ fn check_outsider(tx: &Tx<'_>, group: &GroupId, head: &Head, user: &UserId) -> R
     if let Some(until) = is_banned(tx, group, user) {
         return Err(Reject::Banned { user: user.clone(), until });
     }
-    let muted_until = tx.read(&key::mute(group, user)).unwrap_or_default();
+    let muted_until = muted_until(tx, group, user, tx.at).unwrap_or_default();
     check_not_muted(tx, head, &Member { muted_until, ..Member::default() })
 }
 
@@ -253,7 +317,7 @@ pub(crate) fn is_private_group(tx: &Tx<'_>, conversation: &ConversationId) -> bo
 }
 
 /// Indexes mentions by user. Private conversations have none.
-fn index_mentions(
+pub(crate) fn index_mentions(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     seq: Sequence,
@@ -267,6 +331,16 @@ fn index_mentions(
     }
     for user in &options.mentions.users {
         tx.put(key::mention(conversation, Some(user), seq), &());
+    }
+}
+
+/// Takes a message out of the index of mentions.
+pub(crate) fn unindex_mentions(tx: &mut Tx<'_>, conversation: &ConversationId, message: &Message) {
+    if message.options.mentions.all {
+        tx.remove(key::mention(conversation, None, message.seq));
+    }
+    for user in &message.options.mentions.users {
+        tx.remove(key::mention(conversation, Some(user), message.seq));
     }
 }
 
@@ -284,10 +358,11 @@ pub(crate) fn append(
     head: &mut Head,
     letter: MessageEnvelope,
     content: Content,
+    sender_read: Option<Sequence>,
 ) {
     let at = tx.at;
     let ttl = letter.options.ttl;
-    let message = place(tx, conversation, head, (letter, content), at);
+    let message = Message { sender_read, ..place(tx, conversation, head, (letter, content), at) };
     if let Some(ttl) = ttl {
         let seq = message.seq;
         expiry::schedule(
@@ -337,6 +412,7 @@ fn place(
         pinned: false,
         thread: None,
         own_reactions: Vec::new(),
+        sender_read: None,
     };
     if head.counts && message.may_count() {
         message.counted += 1;
@@ -361,5 +437,5 @@ pub(crate) fn append_system_message(
         key: ClientKey::default(),
         options: MessageOptions::default(),
     };
-    append(tx, conversation, head, letter, Content::Tip(tip));
+    append(tx, conversation, head, letter, Content::Tip(tip), None);
 }

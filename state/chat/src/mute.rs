@@ -13,6 +13,7 @@ use proto::{
 
 use crate::{
     actor::VerifiedActor,
+    community::community_of,
     key,
     tx::{self, Tx},
 };
@@ -28,7 +29,8 @@ pub(crate) fn check(tx: &Tx<'_>, actor: &VerifiedActor, action: &Action) -> Resu
 
 /// When a user's ban ends: `None` if not banned, `Some(None)` if permanent.
 pub(crate) fn is_banned(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Option<Option<LogTime>> {
-    let ban: Ban = tx.read(&key::ban(group, user))?;
+    let community = community_of(tx, group);
+    let ban: Ban = tx.read(&key::ban(community.as_ref().unwrap_or(group), user))?;
     ban.until.is_none_or(|until| until > tx.at).then_some(ban.until)
 }
 
@@ -41,6 +43,9 @@ pub(crate) fn muted_until(
 ) -> Option<LogTime> {
     let conversation = ConversationId::Group(group.clone());
     let Some(member): Option<Member> = tx::read(rows, &key::member(&conversation, user)) else {
+        if let Some(community) = community_of(rows, group) {
+            return muted_until(rows, &community, user, now);
+        }
         return tx::read(rows, &key::mute(group, user)).filter(|until| *until > now);
     };
     if member.muted_until > now {
@@ -54,17 +59,20 @@ pub(crate) fn muted_until(
 /// The group to which an action shows words. It names every action, so that a new one is judged.
 fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
     match action {
+        Action::Group { action: GroupAction::CreateChannel(new), .. } => Some(&new.community),
         Action::Group { group, action } => has_words(tx, group, action).then_some(group),
         Action::Message { conversation, action, .. } => match action {
             MessageAction::React { on, .. } | MessageAction::Pin { on } => {
                 conversation.group().filter(|_| *on)
             }
             // An edit is checked once it is known to be no repetition.
-            MessageAction::Edit { .. } | MessageAction::Withdraw { .. } => None,
+            MessageAction::Edit { .. } | MessageAction::EditWithOptions { .. } | MessageAction::Withdraw { .. } => None,
         },
         // So is a message, when it is sent.
         Action::Send(_)
         | Action::Schedule { .. }
+        // The action within is judged.
+        | Action::Guarded { .. }
         // These have no words for a group.
         | Action::CancelScheduled(_)
         | Action::Account { .. }
@@ -76,6 +84,7 @@ fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
         | Action::ImportFriends { .. }
         | Action::ImportGroups { .. }
         | Action::ImportMessages { .. }
+        | Action::ImportHistory { .. }
         | Action::Configure(_)
         | Action::Expire { .. }
         | Action::Live { .. } => None,
@@ -84,7 +93,9 @@ fn audience<'a>(tx: &Tx<'_>, action: &'a Action) -> Option<&'a GroupId> {
 
 fn has_words(tx: &Tx<'_>, group: &GroupId, action: &GroupAction) -> bool {
     match action {
-        GroupAction::Update(_) | GroupAction::SetAttribute { .. } => true,
+        GroupAction::Update(_)
+        | GroupAction::SetAttribute { .. }
+        | GroupAction::CreateChannel(_) => true,
         // Only a request that waits for approval is read by anybody.
         GroupAction::Join { message } => {
             let waits = |group: Group| group.rules.join == JoinRule::Approval;

@@ -1,12 +1,14 @@
 //! Rows as offline push reads them: without a viewer, and in pages of any size.
 
-use alloc::vec::Vec;
+use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
         Account, AccountState, ConversationId, Device, DeviceId, Friend, FriendRequest, Group,
-        GroupId, Head, Member, Message, Profile, Sequence, UserConversation, UserId,
+        GroupId, Head, Member, Message, Profile, Reply, Sequence, UserConversation, UserId,
         account::Allowed,
+        command::RequestKey,
+        group::JoinRequest,
         limit::{CONVERSATIONS_MAX, REQUESTS_MAX},
     },
     store::{Direction, ScanControl, View, after_prefix},
@@ -17,7 +19,7 @@ use serde::de::DeserializeOwned;
 use crate::{
     ThreadCursor, Unread,
     key::{self, Key, Rest, table},
-    mute, query, thread_cursor, tx,
+    mute, query, request_key, thread_cursor, tx,
 };
 
 /// Chat's rows. Its methods panic when a row is damaged.
@@ -130,6 +132,27 @@ impl ChatRows<'_> {
         query::details::add(self.0, viewer, conversation, message);
     }
 
+    /// The reactions that a user gave to a message, each with its time.
+    #[must_use]
+    pub fn reactions_of(
+        self,
+        user: &UserId,
+        conversation: &ConversationId,
+        message: &Message,
+    ) -> Vec<(String, LogTime)> {
+        let given = message.reactions.keys().filter_map(|reaction| {
+            let at = tx::read(self.0, &key::reaction(conversation, message.seq, reaction, user))?;
+            Some((reaction.clone(), at))
+        });
+        given.collect()
+    }
+
+    /// A user's request to join a group.
+    #[must_use]
+    pub fn join_request(self, group: &GroupId, user: &UserId) -> Option<JoinRequest> {
+        tx::read(self.0, &key::join_request(group, user))
+    }
+
     /// A user's cursors in the threads of a conversation, by root.
     #[must_use]
     pub fn thread_cursors(
@@ -144,6 +167,12 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn member(self, conversation: &ConversationId, user: &UserId) -> Option<Member> {
         tx::read(self.0, &key::member(conversation, user))
+    }
+
+    /// The channels of a group, by id.
+    #[must_use]
+    pub fn channels(self, community: &GroupId) -> Vec<GroupId> {
+        crate::community::channels_of(self.0, community)
     }
 
     /// Whether a user may not write in a group at this time.
@@ -180,6 +209,12 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn unread(self, user: &UserId, conversation: &ConversationId) -> Option<Unread> {
         query::unread_in(self.0, user, conversation)
+    }
+
+    /// The reply that a user's request got, if it has taken effect already.
+    #[must_use]
+    pub fn first_reply(self, user: &UserId, request: RequestKey) -> Option<Reply> {
+        request_key::first_reply(self.0, user, request).ok()?
     }
 
     /// A user's conversations.

@@ -3,15 +3,21 @@
 //! A reply is a message of its conversation, but is counted in its thread alone. As in a
 //! conversation, unread is derived: each reply records how many counted before it.
 
-use proto::im::{
-    Body, ConversationId, Head, Message, MessageOptions, Reject, Sequence, UserId,
-    thread::ThreadSummary,
+use proto::{
+    im::{
+        Body, ConversationId, Head, Message, MessageOptions, Reject, Sequence, UserId,
+        message::{Mentions, RemovalReason},
+        thread::ThreadSummary,
+    },
+    level::Level,
+    store::{Direction, ScanControl, View as _, after_prefix},
+    time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::{
     expiry::{self, ExpiryTask},
-    key,
+    key::{self, Rest, table},
     message::Timing,
     message_edit, thread_cursor,
     tx::Tx,
@@ -20,7 +26,7 @@ use crate::{
 /// A message that has replies, or in whose thread somebody has a cursor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Thread {
-    /// `None` before the first reply.
+    /// `None` before the first reply, and when all are deleted.
     pub(crate) summary: Option<ThreadSummary>,
     /// How many replies count as unread.
     pub(crate) counted: u64,
@@ -108,14 +114,32 @@ impl<'a> OpenThread<'a> {
         }
     }
 
-    /// Makes the head's last message a reply, and revises the root. The caller writes the head.
+    /// Where the sender's cursor is after the reply `seq`.
+    pub(crate) fn cursor_after_reply(
+        &self,
+        tx: &Tx<'_>,
+        sender: &UserId,
+        seq: Sequence,
+        timing: Timing,
+    ) -> Sequence {
+        let before = || thread_cursor::read_up_to(tx, sender, self.conversation, self.root);
+        let read = match timing {
+            Timing::Now => return seq,
+            Timing::Scheduled => return before(),
+            Timing::Seen(seen) => before().max(seen),
+        };
+        if self.last_reply().is_some_and(|last| last > read) { read } else { seq }
+    }
+
+    /// Makes the head's last message a reply, moves its sender's cursor up to `read`, and revises
+    /// the root. The caller writes the head.
     pub(crate) fn add_reply(
         self,
         tx: &mut Tx<'_>,
         head: &mut Head,
         sender: &UserId,
         options: &MessageOptions,
-        timing: Timing,
+        read: Sequence,
     ) {
         let conversation = self.conversation;
         let seq = head.head;
@@ -135,40 +159,154 @@ impl<'a> OpenThread<'a> {
         tx.put(key::thread_order(conversation, seq), &self.root);
         tx.put(key::reply(conversation, self.root, seq), &before.counted);
 
-        let read = if timing == Timing::Now { seq } else { Sequence(0) };
         thread_cursor::on_reply(tx, &self, sender, read, &options.mentions);
         if let Some(root) = self.message {
             message_edit::revise(tx, conversation, head, root);
         }
     }
+
+    /// Makes an imported message a reply, and revises the root. It is unread for nobody, and may
+    /// lie before other replies. The caller writes the head.
+    pub(crate) fn add_imported_reply(
+        self,
+        tx: &mut Tx<'_>,
+        head: &mut Head,
+        sender: &UserId,
+        seq: Sequence,
+        at: LogTime,
+    ) {
+        let conversation = self.conversation;
+        let Thread { summary, counted } = self.thread.clone().unwrap_or_default();
+        let replies = summary.as_ref().map_or(1, |summary| summary.replies.saturating_add(1));
+        let summary = match summary {
+            Some(newer) if newer.last_seq > seq => ThreadSummary { replies, ..newer },
+            older => {
+                if let Some(older) = older {
+                    tx.remove(key::thread_order(conversation, older.last_seq));
+                }
+                tx.put(key::thread_order(conversation, seq), &self.root);
+                ThreadSummary { replies, last_seq: seq, last_at: at, last_sender: sender.clone() }
+            }
+        };
+        let counted_before = self.counted_before(tx, seq, counted);
+        tx.put(key::reply(conversation, self.root, seq), &counted_before);
+        tx.put(key::thread(conversation, self.root), &Thread { summary: Some(summary), counted });
+
+        thread_cursor::on_reply(tx, &self, sender, seq, &Mentions::default());
+        if let Some(root) = self.message {
+            message_edit::revise(tx, conversation, head, root);
+        }
+    }
+
+    /// How many of the thread's `counted` replies lie before a sequence number.
+    fn counted_before(&self, tx: &Tx<'_>, seq: Sequence, counted: u64) -> u64 {
+        let prefix = |table| key::in_thread(table, self.conversation, self.root);
+        let replies = prefix(table::REPLY).bytes();
+        let mut next = (u64::MAX, counted);
+        let from = prefix(table::REPLY).number(seq.0).bytes();
+        tx.scan(&from, &after_prefix(&replies), Direction::Up, &mut |key, row| {
+            next = (Rest::of(key, &replies).number().unwrap_or(u64::MAX), crate::tx::decode(row));
+            ScanControl::Stop
+        });
+
+        // Deleted replies in between were counted too, but have no such row.
+        let (next_seq, mut before) = next;
+        let gone = |seq| prefix(table::REPLY_GONE).number(seq).bytes();
+        tx.scan(&gone(seq.0), &gone(next_seq), Direction::Up, &mut |_, _| {
+            before = before.saturating_sub(1);
+            ScanControl::Continue
+        });
+        before
+    }
 }
 
-/// A message lost its content: if it is a reply, it is not unread any more.
+/// Whether a reply is out of its thread: users see nothing of it.
+pub(crate) const fn is_removed(reply: &Message) -> bool {
+    matches!(reply.body, Body::Gone { how: RemovalReason::Deleted | RemovalReason::Expired, .. })
+}
+
+/// A message lost its content: if it is a reply, it is not unread any more, and may leave its
+/// thread. The caller writes the head.
 pub(crate) fn on_emptied(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
-    head: &Head,
+    head: &mut Head,
     message: &Message,
 ) {
-    if let Some(root) = message.options.thread.filter(|_| is_counted(head, &message.options)) {
+    let Some(root) = message.options.thread else { return };
+    if is_counted(head, &message.options) {
         tx.put(key::reply_gone(conversation, root, message.seq), &());
     }
+
+    let row = key::reply(conversation, root, message.seq);
+    if tx.level >= Level::RELEASE_0_4 && is_removed(message) && tx.has(&row) {
+        tx.remove(row);
+        on_reply_removed(tx, conversation, head, root);
+    }
+}
+
+/// Sums up a thread that has one reply less, and revises its root.
+fn on_reply_removed(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    root: Sequence,
+) {
+    let Some(Thread { summary: Some(before), counted }) = tx.read(&key::thread(conversation, root))
+    else {
+        return;
+    };
+    let summary = newest_reply(tx, conversation, root).and_then(|reply| {
+        Some(ThreadSummary {
+            replies: before.replies.saturating_sub(1),
+            last_seq: reply.seq,
+            last_at: reply.at,
+            last_sender: reply.sender?,
+        })
+    });
+    tx.remove(key::thread_order(conversation, before.last_seq));
+    if let Some(summary) = &summary {
+        tx.put(key::thread_order(conversation, summary.last_seq), &root);
+    }
+
+    let message = tx.read(&key::message(conversation, root));
+    if summary.is_none() && message.is_none() {
+        end(tx, conversation, root);
+        return;
+    }
+    tx.put(key::thread(conversation, root), &Thread { summary, counted });
+    if let Some(message) = message {
+        message_edit::revise(tx, conversation, head, message);
+    }
+}
+
+fn newest_reply(tx: &Tx<'_>, conversation: &ConversationId, root: Sequence) -> Option<Message> {
+    let prefix = key::in_thread(table::REPLY, conversation, root).bytes();
+    let mut newest = None;
+    tx.scan_prefix(&prefix, Direction::Down, &mut |key, _| {
+        newest = Rest::of(key, &prefix).sequence();
+        ScanControl::Stop
+    });
+    tx.read(&key::message(conversation, newest?))
 }
 
 /// Retention removes a message. A thread ends with its last message, be that a reply or the root.
 pub(crate) fn on_trimmed(tx: &mut Tx<'_>, conversation: &ConversationId, message: &Message) {
     let root = message.options.thread.unwrap_or(message.seq);
-    let Some(thread) = tx.read(&key::thread(conversation, root)) else { return };
     if root != message.seq {
         tx.remove(key::reply(conversation, root, message.seq));
         tx.remove(key::reply_gone(conversation, root, message.seq));
     }
-    if thread.has_reply_from(message.seq.next()) {
-        return;
-    }
 
+    let thread = tx.read(&key::thread(conversation, root));
+    if thread.is_some_and(|thread| !thread.has_reply_from(message.seq.next())) {
+        tx.remove(key::thread_order(conversation, message.seq));
+        end(tx, conversation, root);
+    }
+}
+
+fn end(tx: &mut Tx<'_>, conversation: &ConversationId, root: Sequence) {
     tx.remove(key::thread(conversation, root));
-    tx.remove(key::thread_order(conversation, message.seq));
     let task = ExpiryTask::ForgetThread { conversation: conversation.clone(), root };
     expiry::schedule(tx, tx.at, &task);
 }

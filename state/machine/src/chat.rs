@@ -1,15 +1,17 @@
 //! The chat domain. Its rules are in the crate `state-chat`.
 
-use alloc::{vec, vec::Vec};
+use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
     im::{
-        Action, Actor, Answer, Command, Event, LiveChatId, Query, QueryKind, Reject, Reply,
+        Action, Actor, Answer, Command, Event, LiveChatId, Query, QueryKind, Reject, Reply, UserId,
         limit::EXPIRE_ROWS_MAX,
     },
     level::Level,
     room::{self, event::EventKind},
+    store::View,
+    time::LogTime,
 };
 
 use crate::{
@@ -54,7 +56,13 @@ impl Domain for Chat {
 
     fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Reply, Reject> {
         let output = state_chat::apply_at_level(tx.rows, tx.at, tx.level, &command, tx.batch)?;
+        // One `Expire` brings only some of a large community's members into a channel.
+        let is_join = |event: &Event| matches!(event, Event::Joined { .. });
+        if matches!(command.action, Action::Expire { .. }) && output.events.iter().any(is_join) {
+            tx.wake_leader();
+        }
         if tx.level >= Level::NOTIFY {
+            let command = Command { action: command.action.split_guard().1, ..command };
             let change =
                 ChatChange { command: &command, reply: &output.reply, events: &output.events };
             DOMAINS.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
@@ -80,13 +88,35 @@ impl Domain for Chat {
         }
     }
 
-    fn due(tick: &Tick<'_>) -> Vec<Command> {
-        let query = Query { viewer: None, kind: QueryKind::NextDue };
-        let next = state_chat::query(tick.rows, tick.now, &query);
-        if !matches!(next, Ok(Answer::NextDue(Some(due))) if due <= tick.now) {
-            return Vec::new();
+    /// Housekeeping removes the rest: the rows of deleted accounts and of dismissed groups, and the
+    /// reactions to emptied messages. This does all of it that was due at the first call.
+    fn erase(tx: &mut Transaction<'_>, _: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        let until = <[u8; 8]>::try_from(from).map_or(tx.at, |at| LogTime(u64::from_be_bytes(at)));
+        if !is_housekeeping_due(tx, until) {
+            return None;
         }
-        let rows = u32::try_from(EXPIRE_ROWS_MAX).unwrap_or(u32::MAX);
-        vec![Command { actor: Actor::Backend { user: None }, action: Action::Expire { rows } }]
+        let _cannot_fail = Self::apply(tx, housekeeping());
+        Some(until.0.to_be_bytes().to_vec())
     }
+
+    fn due(tick: &Tick<'_>) -> Vec<Command> {
+        if is_housekeeping_due(tick.rows, tick.now) { vec![housekeeping()] } else { Vec::new() }
+    }
+}
+
+/// Has the domains follow changes that no chat command has made, as if housekeeping had.
+pub(crate) fn follow_housekeeping(tx: &mut Transaction<'_>, events: &[Event]) {
+    let command = housekeeping();
+    let change = ChatChange { command: &command, reply: &Reply::Done, events };
+    DOMAINS.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
+}
+
+fn is_housekeeping_due(rows: &dyn View, at: LogTime) -> bool {
+    let next = state_chat::query(rows, at, &Query { viewer: None, kind: QueryKind::NextDue });
+    matches!(next, Ok(Answer::NextDue(Some(due))) if due <= at)
+}
+
+fn housekeeping() -> Command {
+    let rows = u32::try_from(EXPIRE_ROWS_MAX).unwrap_or(u32::MAX);
+    Command { actor: Actor::Backend { user: None }, action: Action::Expire { rows } }
 }

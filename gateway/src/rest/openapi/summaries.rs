@@ -8,6 +8,8 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("block", "Blocks a user."),
     ("unblock", "Unblocks a user."),
     ("blockList", "Lists the users whom the user has blocked."),
+    ("channelCreate", "Creates a channel in a community."),
+    ("channelList", "Lists the channels of a community."),
     ("contactRulesSet", "Sets who may contact the user."),
     ("conversationGet", "Returns one of the user's conversations."),
     ("conversationHide", "Hides a conversation or clears its history, for the user alone."),

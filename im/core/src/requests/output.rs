@@ -127,6 +127,7 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
             messages: unread.messages,
             badge: unread.badge,
             conversations: unread.conversations,
+            thread_unread: unread.thread_unread,
         }),
         Answer::Sync(sync) => Body::Synced(synced(sync)),
         Answer::History(page) => Body::Messages(history(page, about)),
@@ -137,6 +138,7 @@ pub fn answer(answer: &Answer, about: &str, level: Level) -> Option<Body> {
                 .map(|(conversation, message)| pb::MessagePush {
                     conversation: conversation.to_string(),
                     message: Some(content::write_message(message)),
+                    sender_read: None,
                 })
                 .collect(),
             next: found.next.as_ref().map(text::search_text).unwrap_or_default(),
@@ -202,6 +204,10 @@ fn answer_accounts(answer: &Answer, about: &str) -> Option<Body> {
 fn answer_group(answer: &Answer) -> Option<Body> {
     Some(match answer {
         Answer::Group(view) => Body::Group(group::write(view)),
+        Answer::Channels(channels) => Body::Groups(pb::Groups {
+            groups: channels.iter().map(group::write).collect(),
+            next: String::new(),
+        }),
         Answer::Members(page) => {
             let (members, next) =
                 rows(page, |user, member| group::write_member(Some(user), member));
@@ -239,7 +245,13 @@ pub fn rows<K: ToString, V, T>(
 }
 
 fn profile(view: &ProfileView) -> pb::Profile {
-    accounts::write_profile(view.user.as_str(), &view.profile)
+    profile_of(&view.user, &view.profile)
+}
+
+/// A user's profile in wire form.
+#[must_use]
+pub fn profile_of(user: &UserId, profile: &proto::im::Profile) -> pb::Profile {
+    accounts::write_profile(user.as_str(), profile)
 }
 
 fn users<V>(page: &Page<UserId, V>) -> Body {
@@ -293,6 +305,7 @@ pub fn conversation(view: &ConversationView) -> pb::Conversation {
         first_visible: view.first_visible.0,
         active_at: view.active_at.0,
         thread_unread: view.thread_unread,
+        no_unread: !view.head.counts,
     }
 }
 

@@ -36,7 +36,9 @@ use tokio::time::Instant;
 
 use super::{
     decision::{Decision, respond_decided},
-    handle::{Rows, called, caller, rows},
+    erasures,
+    handle::{called, caller},
+    import::{ImportBody, Importer, Rows},
     passwords, review_options,
 };
 use crate::{
@@ -99,11 +101,12 @@ pub(super) const OPERATIONS: &[Operation] = &[
         path: "/v1/accounts/{user}",
         request: None,
         answer: "Done",
-        summary: "Deletes an account: one's own, or any by back ends. Its id is never reused.",
+        summary: "Deletes an account: one's own, or any by back ends. Its id is never reused. With \
+                  erase=true it also erases the person's data, even of an account that is deleted.",
         secured: true,
         keyed: false,
         created: false,
-        query: &[],
+        query: &["erase"],
         headers: &[],
     },
     Operation {
@@ -148,7 +151,7 @@ pub(super) fn router() -> Router<Chat> {
     Router::new()
         .route("/v1/accounts", post(create).get(list))
         .route("/v1/accounts/import", post(import))
-        .route("/v1/accounts/{user}", get(show).delete(delete))
+        .route("/v1/accounts/{user}", get(show).delete(erasures::delete_account))
         .route("/v1/accounts/{user}/state", patch(set_state))
         .route("/v1/accounts/{user}/password", put(set_password))
         .route("/v1/presence", get(presence))
@@ -280,7 +283,18 @@ async fn import(State(chat): State<Chat>, request: Request) -> Response {
 }
 
 async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
-    let Rows { rows: given, passed } = rows(chat, request, ("Import", "accounts")).await?;
+    let mut body = ImportBody::read(chat, request, "Import", &["accounts"]).await?;
+    let accounts = import_accounts(&mut Importer::new(chat), &mut body).await?;
+    encode(&pb::ImportDone { accounts })
+}
+
+/// Imports the list `accounts`, and returns each row's result.
+pub(super) async fn import_accounts(
+    importer: &mut Importer<'_>,
+    body: &mut ImportBody,
+) -> Result<Vec<pb::ImportedOne>, Error> {
+    let chat = importer.chat;
+    let Rows { rows: given, ignored: passed } = body.take("accounts")?;
     let mut rows = Vec::with_capacity(given.len());
     let mut accounts = Vec::with_capacity(given.len());
     for one in given {
@@ -301,7 +315,7 @@ async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
         }
     }
     let step = |accounts| Action::ImportAccounts { accounts };
-    let outcomes = super::import::in_batches(chat, accounts, step).await?;
+    let outcomes = importer.in_batches(accounts, step).await?;
     let mut outcomes = outcomes.iter();
     let accounts = rows.into_iter().map(|(user, wrong)| match wrong {
         Some(error) => refused(user, error.code(), error.to_string()),
@@ -316,7 +330,7 @@ async fn try_import(chat: &Chat, request: Request) -> Result<Bytes, Error> {
             super::import::note(&mut row.message, passed);
         }
     }
-    encode(&pb::ImportDone { accounts })
+    Ok(accounts)
 }
 
 fn refused(user: String, code: ErrorCode, message: String) -> pb::ImportedOne {
@@ -334,8 +348,10 @@ fn imported(user: String, outcome: &ImportResult) -> pb::ImportedOne {
         ImportResult::Created | ImportResult::Placed { .. } | ImportResult::Without { .. } => {
             done(user, "created")
         }
-        ImportResult::Exists => done(user, "exists"),
-        ImportResult::Refused(reject) => refused(user, reject.code(), reject.to_string()),
+        ImportResult::Exists | ImportResult::ExistsWithout { .. } => done(user, "exists"),
+        ImportResult::Refused(reject) | ImportResult::RefusedInPlace { reject, .. } => {
+            refused(user, reject.code(), reject.to_string())
+        }
     }
 }
 
@@ -348,18 +364,6 @@ async fn show(State(chat): State<Chat>, Path(user): Path<String>, request: Reque
             caller.backend_only()?;
         }
         account_response(&chat, user).await
-    };
-    respond(Box::pin(answer).await)
-}
-
-async fn delete(State(chat): State<Chat>, Path(user): Path<String>, request: Request) -> Response {
-    let answer = async {
-        let (parts, _, _) = object(request).await?;
-        let caller = caller(&chat, &parts).await?;
-        let user = requests::user(&user)?;
-        let action = Action::Account { user, action: AccountAction::Delete };
-        chat.change(Command { actor: caller.actor(), action }).await?;
-        encode(&pb::Done {})
     };
     respond(Box::pin(answer).await)
 }

@@ -9,11 +9,10 @@ use axum::{
 };
 use bytes::Bytes;
 use im_core::{
-    requests::{self, ChatRequest, RequestActor, output},
+    requests::{self, ChatRequest, FrameGuard, RequestActor, output},
     token::{Bearer, User},
     wire::{
-        FieldError,
-        normalise::{self, IgnoredKeys, Transport},
+        normalise::{self, Transport},
         pb,
     },
 };
@@ -26,9 +25,8 @@ use platform_http::{
 };
 use proto::im::{
     Command, Query,
-    command::Actor,
-    id::{ClientKey, UserId},
-    limit::IMPORT_MAX,
+    command::{Actor, Seen},
+    id::{ClientKey, Sequence, UserId},
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -148,81 +146,6 @@ pub(super) async fn backend<T: DeserializeOwned>(
     let (parts, fields, bytes) = object(request).await?;
     caller(chat, &parts).await?.backend_only()?;
     read(name, fields, &bytes)
-}
-
-/// A row of an import: as its type has it, or what is wrong with it.
-pub(super) type Row<T> = Result<T, Error>;
-
-/// The rows of an import.
-pub(super) struct Rows<T> {
-    pub(super) rows: Vec<Row<T>>,
-    /// What was ignored in each.
-    pub(super) passed: Vec<IgnoredKeys>,
-}
-
-impl<T> Rows<T> {
-    /// The rows, read further.
-    pub(super) fn map<U>(self, read: impl Fn(T) -> Row<U>) -> Rows<U> {
-        let rows = self.rows.into_iter().map(|row| row.and_then(&read)).collect();
-        Rows { rows, passed: self.passed }
-    }
-}
-
-/// The rows of an import, which is a message with one list: `message` and `list`. An invalid entry
-/// does not fail the others. For back ends and administrators only.
-pub(super) async fn rows<T: DeserializeOwned>(
-    chat: &Chat,
-    request: Request,
-    (message, list): (&str, &str),
-) -> Result<Rows<T>, Error> {
-    let (parts, mut fields, bytes) = object(request).await?;
-    caller(chat, &parts).await?.backend_only()?;
-    if bytes.is_empty() {
-        return Err(Error::Malformed("the body is missing"));
-    }
-    // Read one by one, below.
-    let given = fields.insert(list.to_owned(), Value::Array(Vec::new())).unwrap_or_default();
-    if given.is_null() {
-        fields.remove(list);
-    }
-    normalise::normalise_fields(message, &mut fields, Transport::Rest).map_err(Error::Field)?;
-    let given = match given {
-        Value::Null => Vec::new(),
-        Value::Array(rows) => rows,
-        other => {
-            let cause =
-                format!("a list is expected, not {}", platform_http::json::type_name(&other));
-            return Err(Error::field(list, cause));
-        }
-    };
-    if given.len() > IMPORT_MAX {
-        return Err(Error::TooMany { what: "rows of one request", limit: IMPORT_MAX });
-    }
-    let of = normalise::rows_of(message, list).unwrap_or_default();
-    let read = |row| match row {
-        Value::Object(mut fields) => {
-            let passed = normalise::normalise_fields(of, &mut fields, Transport::Rest)?;
-            Ok((normalise::typed(fields)?, passed))
-        }
-        other => {
-            let cause =
-                format!("an object is expected, not {}", platform_http::json::type_name(&other));
-            Err(FieldError::new("", cause))
-        }
-    };
-    let mut rows = Rows { rows: Vec::with_capacity(given.len()), passed: Vec::new() };
-    for (index, row) in given.into_iter().enumerate() {
-        let (row, passed) = match read(row) {
-            Ok((row, passed)) => (Ok(row), passed),
-            Err(fault) => {
-                let fault = fault.within(&format!("{list}[{index}]"));
-                (Err(Error::Field(fault)), IgnoredKeys::default())
-            }
-        };
-        rows.rows.push(row);
-        rows.passed.push(passed);
-    }
-    Ok(rows)
 }
 
 /// The lower roles of the console name a user with `as`, but do not get that user's view.
@@ -357,8 +280,8 @@ async fn ask(
     key: Option<&Name>,
     review: ReviewOptions,
 ) -> Result<Bytes, Error> {
-    let fresh = chat.mint.key(chat.shared.clock.now());
-    let key = key.map_or(fresh, idempotency::key);
+    let guard = FrameGuard { key: key.map(idempotency::key), as_of: None };
+    let key = guard.key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now()));
     // A back end on its own asks nothing that needs a user: the table says so.
     let nobody = || UserId::try_from("-").map_err(|_| Error::Internal);
     let user = match &caller.user {
@@ -380,7 +303,12 @@ async fn ask(
         send.cmid = key.0.to_vec().into();
     }
     let asked = requests::read(body, &RequestActor { user: &user, key })?;
-    let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
+    let mut asked = asked.ok_or(Error::Unsupported("this request"))?;
+    if caller.is_backend() {
+        // What a back end sends in a user's name says nothing of what that user has seen.
+        asked.action = asked.action.map(|action| action.having_seen(Seen::UpTo(Sequence(0))));
+    }
+    let ChatRequest { action, ask, about } = asked.guarded(guard);
     let viewer = caller.user.clone();
     let level = chat.shared.log.level();
     let response = match (action, ask) {

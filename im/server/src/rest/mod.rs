@@ -7,11 +7,13 @@
 mod accounts;
 mod calls;
 mod decision;
+mod erasures;
+mod envelopes;
 pub mod fields;
+mod gifts;
 mod group_links;
 mod groups;
 mod handle;
-mod history;
 mod import;
 mod live_chat;
 pub mod message;

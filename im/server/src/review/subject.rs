@@ -66,14 +66,18 @@ impl Kind {
     }
 
     pub(crate) const fn of(action: &Action) -> Option<Self> {
-        use GroupAction::{Create, Invite, Join, JoinByLink, Update, UpdateMember};
+        use GroupAction::{Create, CreateChannel, Invite, Join, JoinByLink, Update, UpdateMember};
         use RelationAction::{Accept, Refuse, Request};
         Some(match action {
             Action::Send(_) | Action::Schedule { .. } => Self::Message,
-            Action::Message { action: MessageAction::Edit { .. }, .. } => Self::Edit,
+            Action::Message {
+                action: MessageAction::Edit { .. } | MessageAction::EditWithOptions { .. },
+                ..
+            } => Self::Edit,
             Action::Group {
                 action:
                     Create(_)
+                    | CreateChannel(_)
                     | Update(_)
                     | Invite { .. }
                     | Join { .. }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use im_core::wire::pb;
 use im_server::review::{Caption, LiveMessage, SignUp, Subject, Upload};
 use proto::im::{
-    Action, Actor, Command, MessageOptions, Profile,
+    Action, Actor, Command, ConversationId, MessageOptions, Profile, Sequence,
     command::{AccountAction, GroupAction, MessageAction, ProfileChange, RelationAction},
 };
 use serde_json::{Map, Value, json};
@@ -47,12 +47,7 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
                 "scheduledAt": scheduled_at,
             })
         }
-        Action::Message { conversation, seq, action: MessageAction::Edit { content } } => json!({
-            "action": "edit",
-            "conversation": conversation.to_string(),
-            "seq": seq.0.to_string(),
-            "content": wire.draft(content, &MessageOptions::default()).content,
-        }),
+        Action::Message { conversation, seq, action } => of_edit(conversation, *seq, action, wire),
         Action::Group { group, action } => {
             let mut fields = fields_of(of_group(action));
             fields.insert("group".to_owned(), json!(group));
@@ -78,10 +73,37 @@ fn of_command(command: &Command, wire: &Wire) -> Map<String, Value> {
     fields
 }
 
+fn of_edit(
+    conversation: &ConversationId,
+    seq: Sequence,
+    action: &MessageAction,
+    wire: &Wire,
+) -> Value {
+    let (content, options) = match action {
+        MessageAction::Edit { content } => (content, None),
+        MessageAction::EditWithOptions { content, options } => {
+            (content, Some(im_core::requests::write_options_change(options)))
+        }
+        _ => return json!({}),
+    };
+    json!({
+        "action": "edit",
+        "conversation": conversation.to_string(),
+        "seq": seq.0.to_string(),
+        "content": wire.draft(content, &MessageOptions::default()).content,
+        "options": options,
+    })
+}
+
 fn of_group(action: &GroupAction) -> Value {
     match action {
         GroupAction::Create(new) => json!({
             "action": "create", "users": new.members,
+            "name": new.info.name, "avatar": new.info.avatar, "about": new.info.about,
+            "custom": new.info.custom,
+        }),
+        GroupAction::CreateChannel(new) => json!({
+            "action": "create", "community": new.community, "users": new.members,
             "name": new.info.name, "avatar": new.info.avatar, "about": new.info.about,
             "custom": new.info.custom,
         }),

@@ -80,6 +80,18 @@ fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Resul
         Action::Message { action: MessageAction::Edit { content: new }, .. } => {
             content(new, changes)?;
         }
+        Action::Message {
+            action: MessageAction::EditWithOptions { content: new, options },
+            ..
+        } => {
+            content(new, changes)?;
+            if let Some(given) = changes.options.take() {
+                let mut fields = fields_of(json!(requests::write_options_change(options)));
+                fields.extend(given);
+                let fields = normalise::typed(fields).map_err(Error::Field)?;
+                **options = requests::read_options_change(fields)?;
+            }
+        }
         Action::Group { action, .. } => group(action, changes),
         Action::Relation { action: RelationAction::Request { message, .. }, .. } => {
             replace(message, &mut changes.text);
@@ -102,6 +114,12 @@ fn chat_action(action: &mut Action, changes: &mut Changes, wire: &Wire) -> Resul
 fn group(action: &mut GroupAction, changes: &mut Changes) {
     match action {
         GroupAction::Create(new) => {
+            replace(&mut new.info.name, &mut changes.name);
+            replace(&mut new.info.avatar, &mut changes.avatar);
+            replace(&mut new.info.about, &mut changes.about);
+            keep_only(&mut new.members, changes);
+        }
+        GroupAction::CreateChannel(new) => {
             replace(&mut new.info.name, &mut changes.name);
             replace(&mut new.info.avatar, &mut changes.avatar);
             replace(&mut new.info.about, &mut changes.about);

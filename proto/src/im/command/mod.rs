@@ -6,6 +6,7 @@
 mod account;
 mod conversation;
 mod group;
+mod guard;
 mod import;
 mod relation;
 mod rules;
@@ -16,9 +17,12 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     account::{AccountAction, FieldPart, Keep, Login, ProfileChange},
-    conversation::{ConversationAction, MessageAction, ScheduledMessage, Send, SettingsChange},
-    group::{GroupAction, GroupChange, NewGroup},
-    import::{ImportedMessage, NewFriendship, NewMember, OldGroup},
+    conversation::{
+        ConversationAction, MessageAction, OptionsChange, ScheduledMessage, Send, SettingsChange,
+    },
+    group::{GroupAction, GroupChange, NewChannel, NewGroup},
+    guard::{Guard, RequestKey, Seen},
+    import::{HistoryRow, ImportedMessage, MessageExtras, NewFriendship, NewMember, OldGroup},
     relation::{FriendGroupAction, RelationAction},
     rules::{ContactRulesChange, GroupRulesChange},
 };
@@ -153,6 +157,22 @@ pub enum Action {
     },
     /// Removes the acting user's scheduled message with this key, if there is one.
     CancelScheduled(ClientKey),
+    /// Another action, with conditions. Only the chat state machine sees the guard: whatever
+    /// follows a command gets the action without it.
+    Guarded {
+        /// The conditions.
+        guard: Guard,
+        /// The action, which has no guard itself.
+        action: Box<Self>,
+    },
+    /// As `ImportMessages`, with threads, edits, reactions and pins. A refused message keeps its
+    /// place, which it takes when it comes again. Back end only.
+    ImportHistory {
+        /// To which conversation; a private one opens with it.
+        conversation: ConversationId,
+        /// The oldest first: at most `IMPORT_MAX`, with `IMPORT_EXTRAS_MAX` extras in all.
+        rows: Vec<HistoryRow>,
+    },
 }
 
 impl Action {
@@ -169,6 +189,14 @@ impl Action {
                 action: GroupAction::ChangeRules(_) | GroupAction::JoinByLink { .. },
                 ..
             } => return Level::RELEASE_0_4,
+            Self::Message { action: MessageAction::EditWithOptions { .. }, .. } => {
+                return Level::RELEASE_0_4;
+            }
+            Self::Guarded { action, .. } => return action.level().max(Level::RELEASE_0_4),
+            Self::ImportHistory { .. }
+            | Self::Group { action: GroupAction::CreateChannel(_), .. } => {
+                return Level::RELEASE_0_4;
+            }
             Self::Send(send) => send.options.thread.is_some(),
             Self::ImportMessages { messages, .. } => {
                 messages.iter().any(|message| message.options.thread.is_some())

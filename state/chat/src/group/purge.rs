@@ -8,11 +8,12 @@ use proto::{
 };
 
 use super::{
-    GroupContext, info,
+    GroupContext, channel, info,
     member::{emit_left, remove_membership, remove_rows, set_owner},
 };
 use crate::{
     actor::VerifiedActor,
+    community::community_of,
     conversation,
     key::{self, Rest, table},
     relation, scheduled, thread_cursor,
@@ -97,6 +98,9 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
     for table in [table::HIDDEN, table::PEER_MOVED, table::CHANGE, table::CHANGED_AT] {
         used += tx.remove_prefix(&key::of_user(table, user), budget.saturating_sub(used));
     }
+    for table in [table::REQUEST_KEY_RANGE, table::REQUEST_KEY_ORDER, table::REQUEST_KEY] {
+        used += tx.remove_prefix(&key::of_user(table, user), budget.saturating_sub(used));
+    }
     let is_done = used < budget;
     if is_done {
         tx.remove(key::change_head(user));
@@ -147,6 +151,18 @@ fn end_conversation(
         tx.count(user, |counts| counts.conversations -= 1);
         return;
     };
+    // The community chooses the next owner, also for its channels.
+    if let Some(community) = community_of(tx, id) {
+        end_membership(tx, user, &community);
+        channel::follow(tx, id, &[]);
+    }
+    end_membership(tx, user, id);
+}
+
+fn end_membership(tx: &mut Tx<'_>, user: &UserId, id: &GroupId) {
+    if !tx.has(&key::own(user, &ConversationId::Group(id.clone()))) {
+        return;
+    }
     let asker = VerifiedActor::backend();
     let Ok(mut open) = GroupContext::new(tx, &asker, id) else {
         remove_rows(tx, id, user);

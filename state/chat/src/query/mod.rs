@@ -102,6 +102,7 @@ pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reje
         | QueryKind::JoinRequests(..)
         | QueryKind::Bans(..)
         | QueryKind::Attributes(_)
+        | QueryKind::Channels(_)
         | QueryKind::Counters(_) => group::answer(&reader, &query.kind),
     }
 }

@@ -1,8 +1,11 @@
 //! Tests of the state machine, through commands and queries only.
 
 mod accounts;
+mod channels;
 mod conversations;
 mod groups;
+mod guards;
+mod histories;
 mod housekeeping;
 mod imports;
 mod invariants;
@@ -15,6 +18,7 @@ mod outsiders;
 mod reactions;
 mod reference;
 mod relations;
+mod removals;
 mod scheduled;
 mod strategy;
 mod syncing;

@@ -13,12 +13,15 @@ use crate::chat_invitations::calls;
 
 impl Growth for Command {
     fn adds_data(&self) -> bool {
-        match &self.action {
+        match self.action.unguarded() {
+            // A guard within a guard is refused. A key's rows are few, and replace older ones.
+            Action::Guarded { .. } => false,
             Action::Send(send) => !begins_call(&send.content),
             Action::Schedule { .. }
             | Action::ImportAccounts { .. }
             | Action::ImportFriends { .. }
             | Action::ImportGroups { .. }
+            | Action::ImportHistory { .. }
             | Action::ImportMessages { .. } => true,
             Action::Account { action, .. } => action.adds_data(),
             Action::Relation { action, .. } => action.adds_data(),
@@ -91,6 +94,7 @@ impl Growth for GroupAction {
     fn adds_data(&self) -> bool {
         match self {
             Self::Create(_)
+            | Self::CreateChannel(_)
             | Self::Update(_)
             | Self::UpdateMember { .. }
             | Self::Count { .. }
@@ -120,7 +124,7 @@ impl Growth for GroupAction {
 impl Growth for MessageAction {
     fn adds_data(&self) -> bool {
         match self {
-            Self::Edit { .. } => true,
+            Self::Edit { .. } | Self::EditWithOptions { .. } => true,
             Self::React { on, .. } | Self::Pin { on } => *on,
             Self::Withdraw { .. } => false,
         }
