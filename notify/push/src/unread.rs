@@ -61,6 +61,7 @@ impl UnreadCounts {
         match event {
             Event::Message { conversation, .. }
             | Event::MessageChanged { conversation, .. }
+            | Event::MessagesChanged { conversation, .. }
             | Event::Trimmed { conversation, .. } => self.invalidate_for_all(conversation),
             Event::Dismissed { group } => {
                 self.invalidate_for_all(&ConversationId::Group(group.clone()));

@@ -208,8 +208,12 @@ metrics! {
         Counter stoa_im_search_index_failures_total()
             "Times that the index was deleted for damage, its format or a full disk."
         Counter stoa_im_scheduled_refused_total() "Scheduled messages beyond the limit of an account."
+        Counter stoa_im_request_keys_evicted_total() "Keys of requests that the limit of an account removed within their week."
         Counter stoa_im_thread_cursors_evicted_total() "Cursors in threads that the limit of an account removed."
-        Counter stoa_im_reports_refused_total() "Reports of messages beyond a limit of the queue."
+        Counter stoa_im_removals_refused_total() "Removals of a user's messages in a group, beyond the limit of those under way."
+        Counter stoa_im_reports_refused_total() "Reports beyond a limit of the queue."
+        Counter stoa_im_envelopes_refused_total() "Red envelopes beyond the open ones that a live chat may have."
+        Counter stoa_im_envelopes_unannounced_total() "Openings and ends of red envelopes that did not fit into a push."
         Counter stoa_im_hashes_refused_total() "Passwords beyond the hashing queue."
         Counter stoa_im_typing_not_kept_total() "Typing indicators over the limit."
         Counter stoa_im_node_messages_dropped_total() "Soft state not queued for other nodes."

@@ -2,7 +2,9 @@
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use proto::{error::NodeError, id::NodeId, level::Level, room, store::View, time::LogTime};
+use proto::{
+    error::NodeError, id::NodeId, im::UserId, level::Level, room, store::View, time::LogTime,
+};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{Growth, State, Transaction, chat::ChatChange};
@@ -46,6 +48,17 @@ pub trait Domain: 'static {
 
     /// Reacts to a change of an egress, within the transaction that made it.
     fn follow_egress(_tx: &mut Transaction<'_>, _egress: &proto::egress::Egress) {}
+
+    /// Removes a part of what the domain holds of people whose accounts are deleted, and whose
+    /// messages are empty. It is called again with what it returns, at first with nothing, until it
+    /// returns `None`. Any call may be repeated.
+    fn erase(
+        _tx: &mut Transaction<'_>,
+        _people: &BTreeSet<UserId>,
+        _from: &[u8],
+    ) -> Option<Vec<u8>> {
+        None
+    }
 
     /// The commands that the leader is to submit now: expiries and assignments. They may be applied
     /// late or twice.

@@ -1,9 +1,10 @@
 //! Dispatch of log entries to their domains.
 
-use alloc::{boxed::Box, sync::Arc, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
 use core::any::Any;
 
 use proto::{
+    im::UserId,
     level::Level,
     room,
     store::{Batch, View},
@@ -18,6 +19,8 @@ use crate::{
 
 /// A domain's `Result<Output, Reject>`.
 type AnyResult = Box<dyn Any + Send>;
+/// A domain's [`Domain::erase`].
+type Eraser = fn(&mut Transaction<'_>, &BTreeSet<UserId>, &[u8]) -> Option<Vec<u8>>;
 
 /// All domains of one node.
 #[derive(Debug, Default)]
@@ -104,6 +107,7 @@ pub(crate) struct Registration {
     pub(crate) follow: fn(&mut Transaction<'_>, &[room::Event]),
     pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
     pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
+    pub(crate) erase: Eraser,
     due: fn(&Tick<'_>) -> Vec<Vec<u8>>,
 }
 
@@ -115,6 +119,7 @@ impl Registration {
             follow: D::follow,
             follow_chat: D::follow_chat,
             follow_egress: D::follow_egress,
+            erase: D::erase,
             due: |tick| {
                 let due = D::due(tick).into_iter().filter(|due| D::level(due) <= tick.level);
                 due.filter_map(|due| domain::encode::<D>(&due).ok()).collect()

@@ -8,6 +8,9 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{Domain, Transaction};
 
+/// The rows that [`Table::visit_page`] shows, so that one command does not hold up others.
+pub const VISITED_ROWS_MAX: usize = 256;
+
 /// Rows of one type, ordered by key. The type's encoding is stored: a changed type is a new table,
 /// at a new level.
 pub struct Table<V> {
@@ -81,6 +84,31 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
             ScanControl::Stop
         });
         value
+    }
+
+    /// Shows [`VISITED_ROWS_MAX`] rows with their keys, from the key `from` on, and returns the key
+    /// of the next row.
+    pub fn visit_page(
+        &self,
+        tx: &mut Transaction<'_>,
+        from: &[u8],
+        mut visit: impl FnMut(&mut Transaction<'_>, &[u8], V),
+    ) -> Option<Vec<u8>> {
+        let mut rows = Vec::new();
+        let mut next = None;
+        let from = [&self.prefix, from].concat();
+        tx.scan(&from, &after_prefix(&self.prefix), Direction::Up, &mut |key, row| {
+            let key = key.get(self.prefix.len()..).unwrap_or_default().to_vec();
+            if rows.len() == VISITED_ROWS_MAX {
+                next = Some(key);
+                return ScanControl::Stop;
+            }
+            rows.push((key, decode(row)));
+            ScanControl::Continue
+        });
+
+        rows.into_iter().for_each(|(key, row)| visit(tx, &key, row));
+        next
     }
 
     /// Writes a row.

@@ -159,6 +159,14 @@ fn extra_operation(extra: &Operation) -> Value {
         }
         tus::describe(extra, operation);
     }
+
+    // Generated clients know the answer without the parameter by its released name.
+    if extra.query.contains(&"erase")
+        && let Some(schema) =
+            operation.pointer_mut("/responses/200/content/application~1json/schema")
+    {
+        *schema = json!({ "anyOf": [{ "$ref": "#/components/schemas/AccountDeletion" }, schema] });
+    }
     operation
 }
 

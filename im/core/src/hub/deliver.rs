@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use proto::im::{
     account::AccountState,
     event::{Event, GroupPart, SessionEnd},
-    id::{ConversationId, GroupId, UserId},
+    id::{ConversationId, GroupId, Sequence, UserId},
     message::Message,
 };
 
@@ -31,16 +31,16 @@ impl Hub {
             Event::MessageChanged { conversation, message } => {
                 self.on_message_changed(conversation, message);
             }
+            Event::MessagesChanged { conversation, messages } => {
+                self.on_messages_changed(conversation, messages);
+            }
             Event::Receipt { conversation, user, read, delivered } => {
-                let mut frame = Encoded::new(Body::Receipt(pb::Receipt {
-                    conversation: conversation.to_string(),
-                    user: user.to_string(),
-                    read: read.0,
-                    delivered: delivered.0,
-                }));
-                for member in self.small_group_members(conversation) {
-                    self.notify(member, &mut frame, Item::Receipt);
-                }
+                self.on_receipt(conversation, receipt(conversation, user, *read, *delivered));
+            }
+            Event::ThreadRead { conversation, user, root, thread_read, read, delivered } => {
+                let cursors = receipt(conversation, user, *read, *delivered);
+                let receipt = pb::Receipt { thread: root.0, thread_read: thread_read.0, ..cursors };
+                self.on_receipt(conversation, receipt);
             }
             Event::Changed { user, user_seq, entity } => {
                 let (entity, id, _) = output::entity(entity);
@@ -75,7 +75,11 @@ impl Hub {
             }
             Event::ProfileChanged { user, version } => self.on_profile_changed(user, *version),
             // Their user gets a `Changed` too.
-            Event::Scheduled { .. } | Event::Unscheduled { .. } | Event::ThreadCursorEvicted => {}
+            Event::Scheduled { .. }
+            | Event::ScheduleFailed { .. }
+            | Event::Unscheduled { .. }
+            | Event::ThreadCursorEvicted => {}
+            Event::RequestKeyEvicted => {}
             // Live chats are not the hub's.
             Event::Configured | Event::LiveHeld { .. } | Event::LiveEnded { .. } => {}
         }
@@ -100,12 +104,20 @@ impl Hub {
         }
     }
 
+    fn on_receipt(&self, conversation: &ConversationId, receipt: pb::Receipt) {
+        let mut frame = Encoded::new(Body::Receipt(receipt));
+        for member in self.small_group_members(conversation) {
+            self.notify(member, &mut frame, Item::Receipt);
+        }
+    }
+
     /// Every node sees every message, and most have no recipient for it.
     fn on_message(&self, conversation: &ConversationId, message: &Message) {
         let push = || {
             Encoded::new(Body::Message(pb::MessagePush {
                 conversation: conversation.to_string(),
                 message: Some(self.with_file_links(message)),
+                sender_read: message.sender_read.map(|read| read.0),
             }))
         };
         let item = |frame| Item::Message(frame, conversation.clone(), message.seq);
@@ -135,6 +147,7 @@ impl Hub {
             ConversationId::Private(_) => Body::MessageChanged(pb::MessagePush {
                 conversation: conversation.to_string(),
                 message: Some(self.with_file_links(message)),
+                sender_read: None,
             }),
             ConversationId::Group(_) => Body::Hint(pb::Hint {
                 conversation: conversation.to_string(),
@@ -144,6 +157,13 @@ impl Hub {
         };
         let item = |frame| Item::MessageChanged(frame, conversation.clone(), message.seq);
         self.fan_out(conversation, body, &item);
+    }
+
+    fn on_messages_changed(&self, conversation: &ConversationId, messages: &[Message]) {
+        let Some(last) = messages.iter().map(|message| message.seq).max() else { return };
+        let hint = pb::Hint { conversation: conversation.to_string(), head: last.0, changed: true };
+        let item = |frame| Item::MessageChanged(frame, conversation.clone(), last);
+        self.fan_out(conversation, Body::Hint(hint), &item);
     }
 
     fn with_file_links(&self, message: &Message) -> pb::Message {
@@ -273,6 +293,21 @@ impl Hub {
                 mailbox.close(close);
             }
         }
+    }
+}
+
+fn receipt(
+    conversation: &ConversationId,
+    user: &UserId,
+    read: Sequence,
+    delivered: Sequence,
+) -> pb::Receipt {
+    pb::Receipt {
+        conversation: conversation.to_string(),
+        user: user.to_string(),
+        read: read.0,
+        delivered: delivered.0,
+        ..pb::Receipt::default()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Chat's connection to the cluster: commands and queries go to the log, soft state to the mesh.
 
+mod removals;
 mod room_closure;
 mod search;
 mod soft_state;
@@ -20,8 +21,8 @@ use proto::{
 use state_machine::chat::Chat;
 use tokio::sync::mpsc;
 
-pub use self::room_closure::end_live_chats_with_rooms;
 use self::search::Searches;
+pub use self::{removals::run_removals, room_closure::end_live_chats_with_rooms};
 
 /// Requests that may wait for the log.
 const REQUESTS_MAX: usize = 16_384;
@@ -84,7 +85,7 @@ async fn serve(
 
 /// Whose command it is, and so when it is screened before it enters the log.
 fn sender_of(command: &Command) -> CommandSender {
-    match (&command.actor, &command.action) {
+    match (&command.actor, command.action.unguarded()) {
         // They are rare, and a full list should cost no log entry.
         (Actor::User { user, .. }, Action::Schedule { .. }) => {
             CommandSender::new(user, Screening::Always)
@@ -134,6 +135,9 @@ async fn deliver(mut updates: Subscription<Chat, CommandReply>, out: mpsc::Sende
 fn count_event(event: &Event) {
     if matches!(event, Event::ThreadCursorEvicted) {
         metrics::counter!("stoa_im_thread_cursors_evicted_total").increment(1);
+    }
+    if matches!(event, Event::RequestKeyEvicted) {
+        metrics::counter!("stoa_im_request_keys_evicted_total").increment(1);
     }
 }
 

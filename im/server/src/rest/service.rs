@@ -11,13 +11,20 @@ use proto::{
     store::View,
 };
 
-use super::{ChatCaller, calls, group_links, people, reports};
+use super::{ChatCaller, calls, envelopes, erasures, gifts, group_links, people, reports};
 use crate::Chat;
 
 /// Those routes, with their descriptions.
 #[must_use]
 pub fn endpoints(chat: Chat) -> Endpoints<()> {
-    let others = [calls::endpoints(), group_links::endpoints(), reports::endpoints()];
+    let others = [
+        calls::endpoints(),
+        envelopes::endpoints(),
+        gifts::endpoints(),
+        erasures::endpoints(),
+        group_links::endpoints(),
+        reports::endpoints(),
+    ];
     others.into_iter().fold(people::endpoints(), Endpoints::merge).with_state(chat)
 }
 

@@ -34,8 +34,12 @@ pub(super) async fn run(receivers: Receivers) {
     let mut reloads = receivers.addresses.subscribe();
     let mut subscriber = Subscriber { log, stated: BTreeMap::new(), removed: BTreeMap::new() };
     loop {
-        let wanted: Vec<Terms> =
+        let mut wanted: Vec<Terms> =
             reloads.borrow_and_update().iter().map(|one| one.terms.clone()).collect();
+        // The terms are stated again when the level is raised.
+        let level = log.level();
+        wanted.iter_mut().for_each(|terms| terms.kinds.retain(|kind| kind.level() <= level));
+
         subscriber.unsubscribe_others(&wanted).await;
         let pause = if subscriber.subscribe(wanted).await { CHECK_EVERY } else { REFUSED_PAUSE };
         subscriber.measure_age().await;

@@ -28,6 +28,11 @@ impl Holder {
             Event::MessageChanged { conversation, message } => {
                 self.on_message_changed(conversation, &message, now);
             }
+            Event::MessagesChanged { conversation, messages } => {
+                for message in &messages {
+                    self.on_message_changed(conversation.clone(), message, now);
+                }
+            }
             Event::Trimmed { conversation, .. } => self.review_members(conversation, now),
             Event::Changed { user, entity: Entity::Conversation(conversation), .. } => {
                 self.review_member(conversation, user, now);
@@ -71,8 +76,8 @@ impl Holder {
     fn on_message(&mut self, conversation: ConversationId, message: &Message, now: LogTime) {
         self.advance(message.at);
         if let Some(sender) = &message.sender {
-            // Sending counts as reading, which can only lower the badge.
-            self.on_read(&conversation, sender, message.seq, now);
+            // Sending may count as reading, which can only lower the badge.
+            self.on_read(&conversation, sender, message.sender_read.unwrap_or(message.seq), now);
             let has_badge = self.badges.of_user(sender).any(|badge| badge.count != Some(0));
             if has_badge || message.options.thread.is_some() {
                 self.review_member(conversation.clone(), sender.clone(), now);

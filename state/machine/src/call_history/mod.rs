@@ -9,8 +9,9 @@
 //! Codemap: `model` types; `room_events` calls and sessions; `samples` their series, and how it is
 //! thinned; `findings` what stands out in a series; `sweep` lost nodes, ends and retention;
 //! `shares` whose sessions give way; `rows` tables and indexes; `queries` reading; `webhook` the
-//! summary's JSON.
+//! summary's JSON; `erasure` the sessions of erased people.
 
+mod erasure;
 mod findings;
 mod model;
 mod queries;
@@ -23,9 +24,9 @@ mod sweep;
 mod tests;
 mod webhook;
 
-use alloc::vec::Vec;
+use alloc::{collections::BTreeSet, vec::Vec};
 
-use proto::{error::NodeError, id::NodeId, level::Level, room};
+use proto::{error::NodeError, id::NodeId, im::UserId, level::Level, room};
 
 pub use self::{
     findings::{Finding, FindingKind, findings},
@@ -69,6 +70,10 @@ impl Domain for CallHistory {
         if tx.level >= Level::STORE {
             events.iter().for_each(|event| room_events::follow(tx, event));
         }
+    }
+
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        erasure::erase(tx, people, from)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {

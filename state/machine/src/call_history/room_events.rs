@@ -9,7 +9,7 @@ use proto::{
 };
 
 use super::{
-    Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, findings,
+    Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, erasure, findings,
     model::SessionKey,
     rows::{self, SUMMARIES, SUSPECTS, Suspect},
     shares,
@@ -156,6 +156,7 @@ fn on_left(tx: &mut Transaction<'_>, room: &RoomName, gone: &Participant, reason
         rows::remove_session(tx, oldest);
         tx.emit::<CallHistory>(vec![Evicted]);
     }
+    erasure::on_ended(tx, &session);
 }
 
 /// Notes that a session's host is gone, unless it had said that it stops. The caller writes the

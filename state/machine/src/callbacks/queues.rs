@@ -212,6 +212,21 @@ pub(super) fn purge(tx: &mut Transaction<'_>, id: SubscriptionId) -> bool {
     entries.len().max(queues.len()) < DROPS_MAX
 }
 
+/// Replaces the fields of those entries of a page for which `rewrite` gives others. Returns the key
+/// of the next entry.
+pub(super) fn rewrite_fields(
+    tx: &mut Transaction<'_>,
+    from: &[u8],
+    rewrite: impl Fn(&str) -> Option<String>,
+) -> Option<Vec<u8>> {
+    ENTRIES.visit_page(tx, from, |tx, key, mut entry| {
+        if let Some(fields) = rewrite(&entry.payload.fields) {
+            entry.payload.fields = fields;
+            ENTRIES.put(tx, key, &entry);
+        }
+    })
+}
+
 fn drop_entries(
     tx: &mut Transaction<'_>,
     id: SubscriptionId,

@@ -5,8 +5,9 @@
 //! `rooms-webhooks` runs. Registration needs [`Level::JOBS`], so no row is written below it.
 //!
 //! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
-//! rows and their limits.
+//! rows and their limits; `erasure` what webhooks keep of an erased person.
 
+mod erasure;
 mod kind;
 mod model;
 mod payloads;
@@ -14,10 +15,12 @@ mod queues;
 #[cfg(test)]
 mod tests;
 
-use alloc::{boxed::Box, string::String, sync::Arc, vec, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
 
-use proto::{egress, error::NodeError, id::RoomName, ingress, level::Level, room, time::LogTime};
+use proto::{
+    egress, error::NodeError, id::RoomName, im::UserId, ingress, level::Level, room, time::LogTime,
+};
 
 use self::queues::{Head, Receiver};
 pub use self::{
@@ -78,6 +81,10 @@ impl Domain for Outbox {
     fn follow(tx: &mut Transaction<'_>, events: &[room::Event]) {
         let cause = Cause::of_room(events, &tx.connecting);
         record(tx, cause);
+    }
+
+    fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
+        queues::rewrite_payloads(tx, from, |payload| payload.erase(people))
     }
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {

@@ -5,7 +5,7 @@ use alloc::{collections::BTreeSet, vec, vec::Vec};
 use proto::{id::RoomName, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
-use super::{Ack, Entry, Event, Outbox, ReceiverId, Webhook};
+use super::{Ack, Entry, Event, Outbox, Payload, ReceiverId, Webhook};
 use crate::{Table, Transaction, key};
 
 /// The most that waits for one receiver and one room. A full room with three tracks a participant
@@ -203,6 +203,22 @@ pub fn oldest(rows: &dyn View, receiver: ReceiverId, limit: usize) -> Vec<Entry>
 
 pub(super) fn index(rows: &dyn View, receiver: ReceiverId, limit: usize) -> Vec<IndexEntry> {
     INDEX.list(rows, &receiver.0.to_be_bytes(), limit)
+}
+
+/// Rewrites the payloads of a page of entries, and returns the key of the next. The backlogs go on
+/// counting the sizes that they were stored with.
+pub(super) fn rewrite_payloads(
+    tx: &mut Transaction<'_>,
+    from: &[u8],
+    rewrite: impl Fn(&mut Payload),
+) -> Option<Vec<u8>> {
+    ENTRIES.visit_page(tx, from, |tx, key, before| {
+        let mut entry = before.clone();
+        rewrite(&mut entry.webhook.payload);
+        if entry != before {
+            ENTRIES.put(tx, key, &entry);
+        }
+    })
 }
 
 /// Adds what was lost at the front of each queue to its first entry.

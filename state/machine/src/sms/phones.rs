@@ -145,6 +145,15 @@ pub(super) fn forget_account(tx: &mut Transaction<'_>, user: &UserId) {
     }
 }
 
+/// Removes the messages to an erased person's number, those of back ends too.
+pub(crate) fn erase_messages(tx: &mut Transaction<'_>, phone: &Phone) {
+    for message in messages::page(tx, Some(phone.suffix), None, ERASED_MAX) {
+        if message.to.number == phone.number {
+            messages::remove(tx, &message);
+        }
+    }
+}
+
 pub(super) fn insert(tx: &mut Transaction<'_>, user: &UserId, phone: NewPhone) {
     let NewPhone { number, suffix, sealed, secret } = phone;
     PHONES.put(tx, user.as_str().as_bytes(), &Phone { number, suffix, sealed, since: tx.at });

@@ -1,0 +1,259 @@
+//! Deleting an account, erasing its person, and removing all that a user wrote.
+
+use std::collections::BTreeSet;
+
+use axum::{
+    Extension, Json,
+    extract::{Request, State},
+};
+use im_core::{requests, wire::pb};
+use platform_http::{
+    Error,
+    json::quoted,
+    rest::{Endpoints, Operation, PathParameters, object, pairs},
+};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+    im::{self, Action, GroupId, UserId, command::AccountAction},
+    store::View,
+    time::LogTime,
+};
+use state_machine::erasures::{self, Command, Erasure, Erasures, Output, Removal};
+
+use super::{ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller};
+use crate::Chat;
+
+const LIST: Operation = Operation {
+    query: &["after", "limit"],
+    ..Operation::new(
+        ("GET", "/v1/erasures"),
+        None,
+        "Erasures",
+        "Lists the erasures of people, by user. Needs imAdmin.",
+    )
+};
+const SHOW: Operation = Operation::new(
+    ("GET", "/v1/erasures/{user}"),
+    None,
+    "Erasure",
+    "Returns how far the erasure of a person is. Needs imAdmin.",
+);
+const REMOVE_EVERYWHERE: Operation = Operation::new(
+    ("DELETE", "/v1/accounts/{user}/messages"),
+    None,
+    "MessageRemoval",
+    "Begins to remove all that a user has written so far. The account stays. Needs imAdmin.",
+);
+const REMOVE_IN_GROUP: Operation = Operation {
+    query: &["as"],
+    ..Operation::new(
+        ("DELETE", "/v1/groups/{group}/members/{user}/messages"),
+        None,
+        "MessageRemoval",
+        "Begins to remove all that a user has written in a group so far. For its owner and \
+         administrators, and back ends.",
+    )
+};
+const LIST_REMOVALS: Operation = Operation {
+    query: &["group", "after", "limit", "as"],
+    ..Operation::new(
+        ("GET", "/v1/message-removals"),
+        None,
+        "MessageRemovals",
+        "Lists the removals that are under way in a group, or without one those for everywhere.",
+    )
+};
+
+pub(super) fn endpoints() -> Endpoints<Chat> {
+    Endpoints::default()
+        .route(LIST, list)
+        .route(SHOW, show)
+        .route(REMOVE_EVERYWHERE, remove_everywhere)
+        .route(REMOVE_IN_GROUP, remove_in_group)
+        .route(LIST_REMOVALS, list_removals)
+}
+
+pub(super) async fn delete_account(
+    State(chat): State<Chat>,
+    PathParameters(user): PathParameters<String>,
+    request: Request,
+) -> Result<(Option<Extension<Decision>>, Json<pb::AccountDeletion>), Error> {
+    let (parts, fields, _) = object(request).await?;
+    let actor = caller(&chat, &parts).await?.actor();
+    let user = requests::user(&user)?;
+    if fields.contains_key("erase") {
+        return Err(Error::field("erase", "this belongs in the query, not in the body"));
+    }
+
+    if !asks_to_erase(parts.uri.query())? {
+        let action = Action::Account { user, action: AccountAction::Delete };
+        chat.change(im::Command { actor, action }).await?;
+        return Ok((None, Json(pb::AccountDeletion::default())));
+    }
+
+    let output = chat.shared.submit::<Erasures>(&Command::Erase { actor, user }).await?;
+    let Output::Erasure(erasure) = output else { return Err(Error::Internal) };
+    let members = chat.shared.log.members();
+    let erasure = chat.shared.log.read(move |rows| erasure_to_wire(rows, &erasure, &members));
+
+    let decision = Extension(Decision(vec![("erase", true.to_string())]));
+    Ok((Some(decision), Json(pb::AccountDeletion { erasure: Some(erasure.await?) })))
+}
+
+fn asks_to_erase(query: Option<&str>) -> Result<bool, Error> {
+    let given = only_known(query, &["erase"])?;
+    let values: Vec<&str> = given.iter().map(|(_, value)| value.as_str()).collect();
+    match values.as_slice() {
+        [] | ["false"] => Ok(false),
+        ["true"] => Ok(true),
+        _ => Err(Error::field("erase", "this must be true or false, once")),
+    }
+}
+
+/// Other routes ignore parameters that they do not know. Here the caller would then believe that
+/// more was deleted than it was, or less.
+fn only_known(query: Option<&str>, known: &[&str]) -> Result<Vec<(String, String)>, Error> {
+    let mut given = pairs(query)?;
+    given.retain(|(name, _)| !matches!(name.as_str(), "as" | "access_token"));
+
+    let Some((name, _)) = given.iter().find(|(name, _)| !known.contains(&name.as_str())) else {
+        return Ok(given);
+    };
+    let others = known.iter().copied().chain(["as"]).collect::<Vec<_>>().join(" and ");
+    Err(Error::field(&quoted(name), format!("there is no such parameter beside {others}")))
+}
+
+async fn list(
+    State(chat): State<Chat>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::Erasures>, Error> {
+    request.caller.backend_only()?;
+    let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
+    let members = chat.shared.log.members();
+
+    let erasures = chat.shared.log.read(move |rows| {
+        let mut erasures = erasures::page(rows, page.after.as_ref(), page.limit + 1);
+        let next = cut_page(&mut erasures, page.limit, |erasure| &erasure.user);
+        let erasures = erasures.iter().map(|erasure| erasure_to_wire(rows, erasure, &members));
+        pb::Erasures { erasures: erasures.collect(), next }
+    });
+    Ok(Json(erasures.await?))
+}
+
+async fn show(
+    State(chat): State<Chat>,
+    PathParameters(user): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::Erasure>, Error> {
+    request.caller.backend_only()?;
+    let user = requests::user(&user)?;
+    let missing = NodeError::new(ErrorCode::NotFound, format!("{user} has no erasure"));
+    let members = chat.shared.log.members();
+
+    let erasure = chat.shared.log.read(move |rows| {
+        erasures::of_user(rows, &user).map(|erasure| erasure_to_wire(rows, &erasure, &members))
+    });
+    Ok(Json(erasure.await?.ok_or(missing)?))
+}
+
+async fn remove_everywhere(
+    State(chat): State<Chat>,
+    PathParameters(user): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::MessageRemoval>, Error> {
+    request.caller.backend_only()?;
+    remove(&chat, &request, &user, None).await
+}
+
+async fn remove_in_group(
+    State(chat): State<Chat>,
+    PathParameters((group, user)): PathParameters<(String, String)>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::MessageRemoval>, Error> {
+    remove(&chat, &request, &user, Some(requests::id("group", &group)?)).await
+}
+
+async fn remove(
+    chat: &Chat,
+    request: &ChatRestRequest,
+    user: &str,
+    group: Option<GroupId>,
+) -> Result<Json<pb::MessageRemoval>, Error> {
+    only_known(request.parts.uri.query(), &[])?;
+    let user = requests::user(user)?;
+    let command = Command::RemoveMessages { actor: request.caller.actor(), user, group };
+
+    let submitted = chat.shared.submit::<Erasures>(&command).await;
+    if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
+        metrics::counter!("stoa_im_removals_refused_total").increment(1);
+    }
+    let Output::Removal(removal) = submitted? else { return Err(Error::Internal) };
+    Ok(Json(removal_to_wire(&removal)))
+}
+
+async fn list_removals(
+    State(chat): State<Chat>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::MessageRemovals>, Error> {
+    let query = request.query(LIST_REMOVALS.query)?;
+    let group: Option<GroupId> =
+        query.get("group").map(|group| requests::id("group", group)).transpose()?;
+    let page = page_of(request.parts.uri.query(), |text| requests::id("after", text))?;
+    check_moderates(&chat, &request.caller, group.clone()).await?;
+
+    let limit = page.limit;
+    let read = chat
+        .shared
+        .log
+        .read(move |rows| erasures::removals(rows, group.as_ref(), page.after.as_ref(), limit + 1));
+    let mut removals = read.await?;
+    let next = cut_page(&mut removals, limit, |removal| &removal.user);
+    Ok(Json(pb::MessageRemovals { removals: removals.iter().map(removal_to_wire).collect(), next }))
+}
+
+/// Who may remove their own messages may remove those of somebody.
+async fn check_moderates(
+    chat: &Chat,
+    caller: &ChatCaller,
+    group: Option<GroupId>,
+) -> Result<(), Error> {
+    let Some(user) = caller.user.clone().filter(|_| group.is_some()) else {
+        return caller.backend_only();
+    };
+
+    let log = &chat.shared.log;
+    let (actor, at, level) = (caller.actor(), log.log_time(), log.level());
+    let checked = log.read(move |rows| {
+        state_chat::check_may_remove_traces(rows, at, level, &actor, &user, group.as_ref())
+    });
+    Ok(checked.await?.map_err(NodeError::from)?)
+}
+
+/// Leaves `limit` rows, and returns the parameter `after` for the others.
+fn cut_page<T>(rows: &mut Vec<T>, limit: usize, user_of: impl Fn(&T) -> &UserId) -> String {
+    let has_more = rows.len() > limit;
+    rows.truncate(limit);
+    rows.last().filter(|_| has_more).map(|last| user_of(last).to_string()).unwrap_or_default()
+}
+
+fn erasure_to_wire(rows: &dyn View, erasure: &Erasure, members: &BTreeSet<NodeId>) -> pb::Erasure {
+    let milliseconds = |at: Option<LogTime>| at.unwrap_or_default().0;
+    let awaited = erasures::nodes_awaited(rows, erasure, members);
+    pb::Erasure {
+        user: erasure.user.to_string(),
+        state: erasure.state_name().to_owned(),
+        requested_at: erasure.requested_at.0,
+        erased_at: milliseconds(erasure.erased_at),
+        purged_at: milliseconds(erasure.purged_at),
+        waits_for: awaited.into_iter().map(|node| node.0.into()).collect(),
+    }
+}
+
+fn removal_to_wire(removal: &Removal) -> pb::MessageRemoval {
+    pb::MessageRemoval {
+        user: removal.user.to_string(),
+        group: removal.group.as_ref().map(ToString::to_string).unwrap_or_default(),
+        requested_at: removal.requested_at.0,
+    }
+}

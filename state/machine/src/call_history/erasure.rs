@@ -1,0 +1,50 @@
+//! The sessions of erased people. Their identities in calls are their ids in chat.
+
+use alloc::{collections::BTreeSet, vec::Vec};
+
+use proto::{im::UserId, level::Level, store::after_prefix};
+
+use super::{
+    Session,
+    rows::{self, SESSIONS_BY_IDENTITY},
+};
+use crate::{
+    Transaction,
+    erasures::{self, ROWS_MAX},
+    key,
+};
+
+/// Removes some of their sessions that have ended, and returns the key of the next.
+pub(super) fn erase(
+    tx: &mut Transaction<'_>,
+    people: &BTreeSet<UserId>,
+    from: &[u8],
+) -> Option<Vec<u8>> {
+    // Keys are ordered otherwise than ids.
+    let prefixes: BTreeSet<Vec<u8>> = people.iter().map(|user| key(&[user.as_str()])).collect();
+    let mut left = ROWS_MAX;
+
+    for prefix in prefixes.iter().filter(|prefix| from < after_prefix(prefix).as_slice()) {
+        for session in SESSIONS_BY_IDENTITY.page(tx, prefix, from, left) {
+            rows::remove_session(tx, session);
+            left -= 1;
+            if left == 0 {
+                return Some([prefix.as_slice(), &session.bytes(), &[0]].concat());
+            }
+        }
+    }
+    None
+}
+
+/// Removes a session that has just ended, if its person was erased while it lasted.
+pub(super) fn on_ended(tx: &mut Transaction<'_>, session: &Session) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+
+    let user = UserId::try_from(session.identity.as_str()).ok();
+    let erasure = user.and_then(|user| erasures::of_user(tx, &user));
+    if erasure.is_some_and(|erasure| erasure.erased_at.is_none_or(|at| session.joined_at <= at)) {
+        rows::remove_session(tx, session.key);
+    }
+}

@@ -1,0 +1,141 @@
+//! Erasures, removals and their commands. All encodings are stored.
+
+use alloc::{collections::BTreeSet, vec::Vec};
+
+use proto::{
+    id::NodeId,
+    im::{Actor, GroupId, UserId},
+    time::LogTime,
+};
+use serde::{Deserialize, Serialize};
+use state_chat::Trace;
+
+use super::Round;
+use crate::jobs::JobKind;
+
+/// The erasure of a person. The row stays for good, since a restore needs it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Erasure {
+    /// Their id.
+    pub user: UserId,
+    /// When it was asked for.
+    pub requested_at: LogTime,
+    /// Since when no row has their data.
+    pub erased_at: Option<LogTime>,
+    /// Since when no member's files have it.
+    pub purged_at: Option<LogTime>,
+    /// Its place among those that are erased, from 1.
+    pub(super) number: Option<u64>,
+}
+
+impl Erasure {
+    /// Its state, as the API names it.
+    #[must_use]
+    pub const fn state_name(&self) -> &'static str {
+        match (self.erased_at, self.purged_at) {
+            (None, _) => "erasing",
+            (Some(_), None) => "erased",
+            (Some(_), Some(_)) => "purged",
+        }
+    }
+}
+
+/// A user whose messages are being removed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Removal {
+    /// The user.
+    pub user: UserId,
+    /// `None`: everywhere.
+    pub group: Option<GroupId>,
+    /// When it was last asked for.
+    pub requested_at: LogTime,
+    /// It is the first step of an erasure.
+    pub(super) is_erasure: bool,
+}
+
+impl Removal {
+    /// What was written after this time stays.
+    pub(super) const fn until(&self) -> LogTime {
+        if self.is_erasure { LogTime(u64::MAX) } else { self.requested_at }
+    }
+}
+
+/// The job that works off the removals of a group, or those for everywhere. It exists while one of
+/// them waits.
+pub struct RemoveMessages;
+
+impl JobKind for RemoveMessages {
+    const KIND: &'static str = "remove_messages";
+    type Spec = Option<GroupId>;
+    type Checkpoint = Round;
+    type Output = ();
+}
+
+/// How far the domains are with erasing some people.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cursor {
+    /// The domain that has more to do.
+    pub(super) tag: u8,
+    /// What it has returned.
+    pub(super) from: Vec<u8>,
+}
+
+/// A change. Each is harmless when it is applied twice.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    /// Deletes an account unless it is deleted, and begins to erase the person.
+    Erase {
+        /// The user, or a back end.
+        actor: Actor,
+        /// The account.
+        user: UserId,
+    },
+    /// Begins to remove all that a user has written so far.
+    RemoveMessages {
+        /// One who stands above the user in the group, or a back end.
+        actor: Actor,
+        /// The user.
+        user: UserId,
+        /// `None`: everywhere.
+        group: Option<GroupId>,
+    },
+    /// Removes what a scan has found, as far as a removal still waits for it.
+    RemoveTraces {
+        /// That of the removals.
+        group: Option<GroupId>,
+        /// What was found.
+        traces: Vec<Trace>,
+    },
+    /// Has the domains erase a part, and ends the removals when nothing is left.
+    Finish {
+        /// Those whose scan is over. One that was asked for again meanwhile goes on waiting.
+        removals: Vec<Removal>,
+        /// From [`Output::GoOn`].
+        from: Option<Cursor>,
+    },
+    /// A node has compacted its files.
+    Purged {
+        /// The node.
+        node: NodeId,
+        /// [`last_erased`](super::last_erased) before it began.
+        up_to: u64,
+    },
+    /// Marks some erasures as purged that all members have reported.
+    Settle {
+        /// The voters and learners.
+        members: BTreeSet<NodeId>,
+    },
+}
+
+/// The answer to a [`Command`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// It is so.
+    Done,
+    /// The erasure as it is now.
+    Erasure(Erasure),
+    /// The removal that waits now.
+    Removal(Removal),
+    /// [`Command::Finish`] is to be repeated from here.
+    GoOn(Cursor),
+}

@@ -1,0 +1,50 @@
+//! Erasing people again in the rows of an older backup, before any node starts from them.
+
+use alloc::sync::Arc;
+
+use proto::{
+    error::{ErrorCode, NodeError},
+    im::{Actor, UserId},
+    level::Level,
+    store::{Batch, View},
+    time::LogTime,
+};
+use state_chat::ChatRows;
+
+use super::{Command, Erasures, Round};
+use crate::{Domain as _, State, Transaction};
+
+/// The changes that erase `people` in the rows of a backup, whose log time is `at`. An id that the
+/// backup does not know yet is kept from being given out.
+///
+/// The rules are those of [`Level::RELEASE_0_4`], whatever the backup's level: the rows that they
+/// add are in tables which lower levels do not read.
+///
+/// # Errors
+/// The rows are damaged.
+pub fn erase_again(rows: &dyn View, at: LogTime, people: &[UserId]) -> Result<Batch, NodeError> {
+    let mut batch = Batch::new();
+    if people.is_empty() {
+        return Ok(batch);
+    }
+    let damaged = |_| NodeError::new(ErrorCode::Internal, "the rows of rooms cannot be read");
+    let mut state = Arc::new(State::read(rows).map_err(damaged)?);
+    let mut tx = Transaction::new(rows, at, Level::RELEASE_0_4, &mut state, &mut batch);
+
+    for user in people {
+        if ChatRows(&tx).account(user).is_none() {
+            state_chat::retire_id(user, at, tx.batch);
+        }
+        let actor = Actor::Backend { user: None };
+        Erasures::apply(&mut tx, Command::Erase { actor, user: user.clone() })?;
+    }
+
+    let mut next = None;
+    while let Some(mut round) = next.or_else(|| Round::begin(&tx, None)) {
+        next = match round.step(&tx) {
+            Some(command) => round.on_applied(&command, Erasures::apply(&mut tx, command.clone())?),
+            None => Some(round),
+        };
+    }
+    Ok(batch)
+}
