@@ -1,8 +1,9 @@
-//! The services around chat: push, callbacks, files and SMS.
+//! The services around chat: push, callbacks, files, SMS and exports.
 
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use cluster_admin::EraseFiles;
 use im_server::{Chat, ServiceContext};
 use live_origin::registry::BackEnd;
 use mesh::Mesh;
@@ -13,7 +14,7 @@ use storage_store::Store;
 
 use crate::config::Config;
 
-/// All four. Cheap to clone.
+/// All five. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct ChatServices {
     context: ServiceContext,
@@ -21,6 +22,7 @@ pub(crate) struct ChatServices {
     push: notify_push::Push,
     files: im_files::Files,
     sms: notify_sms::Sms,
+    exporter: im_export::Exporter,
 }
 
 impl ChatServices {
@@ -41,11 +43,19 @@ impl ChatServices {
             data: config.data.clone(),
             is_dev: config.dev,
         };
+        let sms = notify_sms::Sms::start(&config.sms, &context)?;
+        let phones = sms.clone();
+        let sections: Vec<im_export::Section> = vec![
+            Box::new(notify_push::personal_data),
+            Box::new(move |rows, user| phones.personal_data(rows, user)),
+        ];
+
         Ok(Self {
             callbacks: notify_callbacks::Callbacks::start(&config.callbacks, &context)?,
             push: notify_push::Push::start(&config.push, &context)?,
             files: crate::files::start(config, &context, store).context("starting file storage")?,
-            sms: notify_sms::Sms::start(&config.sms, &context)?,
+            sms,
+            exporter: im_export::Exporter::start(&context, store, sections),
             context,
         })
     }
@@ -62,13 +72,26 @@ impl ChatServices {
     }
 
     pub(crate) fn endpoints(&self) -> Endpoints<()> {
-        let others = [self.push.endpoints(), self.files.endpoints(), self.sms.endpoints()];
+        let others = [
+            self.push.endpoints(),
+            self.files.endpoints(),
+            self.sms.endpoints(),
+            self.exporter.endpoints(),
+        ];
         let chat = im_server::rest::endpoints(self.context.chat.clone());
         others.into_iter().fold(self.callbacks.endpoints().merge(chat), Endpoints::merge)
     }
 
     pub(crate) fn stream_back_end(&self) -> Arc<dyn BackEnd> {
         self.callbacks.stream_back_end()
+    }
+
+    pub(crate) fn erase_files(&self) -> EraseFiles {
+        let files = self.files.clone();
+        Box::new(move || {
+            let files = files.clone();
+            Box::pin(async move { files.erase_deleted().await })
+        })
     }
 
     pub(crate) fn reload(&self, config: &Config) {
@@ -80,6 +103,12 @@ impl ChatServices {
     }
 
     pub(crate) async fn stop(&self) {
-        tokio::join!(self.callbacks.stop(), self.push.stop(), self.files.stop(), self.sms.stop());
+        tokio::join!(
+            self.callbacks.stop(),
+            self.push.stop(),
+            self.files.stop(),
+            self.sms.stop(),
+            self.exporter.stop()
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
-use cluster_admin::{NodeFiles, UpkeepSettings};
+use cluster_admin::{EraseFiles, NodeFiles, UpkeepSettings};
 use cluster_join::JoinService;
 use cluster_raft::{DataFault, ScrubReport};
 use futures_util::future::BoxFuture;
@@ -17,9 +17,10 @@ pub(crate) fn settings(
     config: &Config,
     join: &JoinService,
     tls: &Tls,
-    index: &Index,
+    index: Index,
+    erase_files: EraseFiles,
 ) -> UpkeepSettings {
-    let search = SearchFiles { index: index.clone(), folder: crate::search_index::folder(config) };
+    let search = SearchFiles { index, folder: crate::search_index::folder(config) };
     let days = config.storage.scrub_days;
     UpkeepSettings {
         data: config.data.clone(),
@@ -31,6 +32,8 @@ pub(crate) fn settings(
             Arc::new(search),
             Arc::new(EngineFiles(config.engines())),
         ],
+        erase_files,
+        purge_within: Duration::from_hours(config.chat.purge_within_hours.into()),
     }
 }
 

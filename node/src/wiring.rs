@@ -73,9 +73,10 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let indexer = SearchIndexer::start(&config, &log, &index)?;
-    let upkeep = crate::upkeep::settings(&config, &join, &tls, &index);
-    let chat = start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log, index);
+    let chat =
+        start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log, &index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
+    let upkeep = crate::upkeep::settings(&config, &join, &tls, index, services.erase_files());
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
     let gateway = gateway.with_mesh(cluster.mesh()).with_slides(&store);
     let library =
@@ -259,7 +260,7 @@ fn admin_routes(
 
     Ok(cluster_admin::router(cluster_admin::Admin {
         monitor,
-        upkeep: Upkeep::start(upkeep, cluster.clone(), Arc::clone(process)),
+        upkeep: Upkeep::start(upkeep, cluster.clone(), &log, Arc::clone(process)),
         recordings_bucket: config.recordings_bucket()?,
         voters_max: config.cluster.voters_max(),
         cluster: cluster.clone(),
@@ -305,14 +306,15 @@ fn start_chat(
     gateway: &Gateway,
     cluster: &ClusterHandle,
     log: &LogClient,
-    index: im_search::Index,
+    index: &im_search::Index,
 ) -> Chat {
     let (mesh, cluster) = (cluster.mesh(), cluster.clone());
     let voters = move || {
         let nodes = cluster.status().nodes.into_iter();
         nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()
     };
-    let (requests, events) = im_server::log::connect(log, &mesh, index, voters);
+    let (requests, events) = im_server::log::connect(log, &mesh, index.clone(), voters);
+    im_server::log::run_removals(log);
     im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
     let chat = Chat::new(&gateway.state().api, config, requests, Mint::system());
     tokio::spawn(chat.clone().run(events));

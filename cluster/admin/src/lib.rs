@@ -42,6 +42,6 @@ pub use self::{
     routes::{Admin, router},
     site::{Coordinates, Site, SiteReport},
     upgrade::Upgrade,
-    upkeep::{NodeFiles, Upkeep, UpkeepSettings},
+    upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},
     upkeep_commands::{compact, scrub},
 };

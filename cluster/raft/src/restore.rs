@@ -12,7 +12,7 @@ use proto::{
     cluster::ClusterIdentity,
     id::NodeId,
     level::Level,
-    store::{Batch, Memory, RESTORED_AT_KEY, space},
+    store::{Batch, Memory, RESTORED_AT_KEY, View, space},
     time::LogTime,
 };
 use tokio::sync::oneshot;
@@ -62,13 +62,27 @@ pub fn restore(
     node: NodeId,
     member: Member,
 ) -> Result<Option<ClusterIdentity>, StartError> {
+    restore_amended(backup, dir, node, member, |_, _| Ok(Batch::new()))
+}
+
+/// As [`restore`], with changes that `amend` makes of the backup's rows and its log time.
+///
+/// # Errors
+/// As [`restore`], or that of `amend`.
+pub fn restore_amended(
+    backup: impl Read,
+    dir: &Path,
+    node: NodeId,
+    member: Member,
+    amend: impl FnOnce(&dyn View, LogTime) -> io::Result<Batch>,
+) -> Result<Option<ClusterIdentity>, StartError> {
     if dir.exists() && fs::read_dir(dir)?.next().is_some() {
         return Err(StartError::NotEmpty(dir.to_owned()));
     }
 
     let unfinished = dir.with_added_extension("restoring");
     remove_dir_if_there(&unfinished)?;
-    let restored = restore_into(backup, &unfinished, node, member);
+    let restored = restore_into(backup, &unfinished, node, member, amend);
     // What stays is removed by the next try.
     let identity = restored.inspect_err(|_| drop(fs::remove_dir_all(&unfinished)))?;
     rename_durably(&unfinished, dir)?;
@@ -80,6 +94,7 @@ fn restore_into(
     dir: &Path,
     node: NodeId,
     member: Member,
+    amend: impl FnOnce(&dyn View, LogTime) -> io::Result<Batch>,
 ) -> Result<Option<ClusterIdentity>, StartError> {
     let id = u64::from(node.0);
     let mut magic = [0; 8];
@@ -98,7 +113,7 @@ fn restore_into(
         Membership::new(voters, nodes).map_err(|error| StartError::Bootstrap(error.to_string()))?;
     let membership = StoredMembership::new(header.last, membership);
     let header = Header { membership, ..header };
-    let mut batch = Batch::new();
+    let mut batch = store.read(|rows| amend(rows, LogTime(header.at)))??;
     machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
     machine::put_used(&mut batch, id);
     // Chat's sync cursors then carry this time, which nodes below the level could not read.

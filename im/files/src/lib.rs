@@ -66,6 +66,16 @@ impl Files {
         self.0.volume.set_reserve_bytes(config.limits.reserve_bytes);
     }
 
+    /// Returns when this node and the bucket have no copy, upload or cached part of a file that was
+    /// deleted before the call.
+    ///
+    /// # Errors
+    /// Some may be left.
+    pub async fn erase_deleted(&self) -> std::io::Result<()> {
+        upkeep::sweep(&self.0).await?;
+        self.0.volume.erase_deleted().await
+    }
+
     /// Ends the removal of old uploads. Requests are served until the node stops.
     pub async fn stop(&self) {
         self.0.stopping.cancel();

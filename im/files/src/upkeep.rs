@@ -70,7 +70,7 @@ async fn sweep_when_needed(service: Arc<Service>, gap: Arc<Notify>) {
 }
 
 /// Acts on what was deleted, stored or moved while this node did not hear of it.
-async fn sweep(service: &Service) -> io::Result<()> {
+pub(crate) async fn sweep(service: &Service) -> io::Result<()> {
     let log = &service.context.log;
     let uploads: Vec<FileId> = stems_in(service.volume.uploads_folder()).await?;
     if !uploads.is_empty() {

@@ -211,7 +211,7 @@ pub(crate) struct Room {
 }
 
 /// Chat.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Chat {
     /// Whether users may create their own accounts. In development mode they always may.
@@ -233,10 +233,29 @@ pub(crate) struct Chat {
     /// Whether this node keeps no index of messages, and deletes the one that it has. Its searches
     /// then find the same messages, but take more time and more pages.
     pub(crate) search_index_disabled: bool,
+    /// Within how many hours after a person is [erased](../chat/personal-data.md#the-disks) this
+    /// node compacts its files. It begins after half of that time, so 0 means at once.
+    pub(crate) purge_within_hours: u32,
     /// What clients of chat may use. Each node counts for itself, and a reload applies changes to
     /// new requests and connections. Rates and bursts are from 1 to 1000000. An address is an IPv4
     /// address or an IPv6 /64; set `behind_proxy` behind a proxy, or all users share one.
     pub(crate) limits: ChatLimits,
+}
+
+impl Default for Chat {
+    fn default() -> Self {
+        Self {
+            sign_up: false,
+            secret: String::new(),
+            live_in_calls_disabled: false,
+            live_in_calls_open: false,
+            calls_disabled: false,
+            findable_by_default: false,
+            search_index_disabled: false,
+            purge_within_hours: 24,
+            limits: ChatLimits::default(),
+        }
+    }
 }
 
 /// Live streams.

@@ -9,7 +9,8 @@
 //! uploaded/KEY                the recordings of the bucket, shared likewise
 //! ```
 //!
-//! Codemap: the commands are `create`, `check`, `prune` and `restore`, with its `restore_mark`.
+//! Codemap: the commands are `create`, `check`, `prune` and `restore`, with its `restore_mark`
+//! and the `erasures` that it repeats.
 //! `rows`, `fetch` and `uploaded` ask the node. `catalog` the backups of a location; `manifest`
 //! what each says of itself; `position` which may follow which; `contents` one backup, opened.
 //! `writer` and `reader` move single files through their `encoding`, to and from a `location`,
@@ -20,6 +21,7 @@ mod check;
 mod contents;
 mod create;
 mod encoding;
+mod erasures;
 mod fetch;
 mod local_file;
 mod location;

@@ -5,20 +5,21 @@
 
 use std::{
     fs::File,
-    io::BufReader,
+    io::{self, BufReader},
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
-use state_machine::{blobs::Place, objects::Collection};
+use state_machine::{blobs::Place, erasures::erase_again, objects::Collection};
 use storage_io::{Bucket, disk};
-use storage_store::{Part, PartName, Settings, VolumeSettings, copy_path};
+use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
 use super::{
     contents::{Contents, Source, introduce, read_rows_only},
     encoding::Identities,
+    erasures,
     local_file::LocalFile,
     location::move_into_place,
     reader::{Flaw, Reader, SharedFile, Verified},
@@ -69,6 +70,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
         return Err(StartError::NotEmpty(into.log)).context("restoring");
     }
+    let erased = erasures::in_later_backups(&source, &into.identities).await?;
     let (contents, reader) = open(source, &into).await?;
     let rows = &contents.rows;
     let node = cluster_raft::restored_id(rows.file.path(), into.node).context("restoring")?;
@@ -76,13 +78,16 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let mark = RestoreMark::set(&into.data).await?;
     set_rows_aside(&into.log)?;
     if let Some(reader) = &reader {
-        restore_files(reader, &contents, &into).await?;
+        restore_files(reader, &contents, &into, node).await?;
     }
 
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
-    let rows_restored =
-        tokio::task::spawn_blocking(move || cluster_raft::restore(backup, &log, node, member));
+    let rows_restored = tokio::task::spawn_blocking(move || {
+        cluster_raft::restore_amended(backup, &log, node, member, |rows, at| {
+            erase_again(rows, at, &erased).map_err(io::Error::other)
+        })
+    });
     rows_restored.await?.context("restoring")?;
     mark.finish().await?;
 
@@ -138,10 +143,11 @@ async fn restore_files(
     reader: &Reader,
     contents: &Contents,
     into: &Restoration,
+    node: NodeId,
 ) -> anyhow::Result<()> {
     let (inventory, uploaded) = (&contents.rows.inventory, &contents.uploaded);
     let mut faults = uploaded.restore(reader, into.recordings_bucket.as_ref()).await?;
-    faults.extend(restore_objects(reader, inventory, &into.store).await?);
+    faults.extend(restore_objects(reader, inventory, &into.store, node).await?);
 
     show_faults(&faults)?;
     let missing = quantity(faults.len(), "file");
@@ -158,6 +164,7 @@ async fn restore_objects(
     reader: &Reader,
     inventory: &Inventory,
     store: &Settings,
+    node: NodeId,
 ) -> anyhow::Result<Vec<String>> {
     let progress = Progress::default();
     let mut faults = Vec::new();
@@ -170,7 +177,10 @@ async fn restore_objects(
         let key = name.to_string();
 
         let restored = match (&object.place, &volume.bucket) {
-            (Place::Disks(_), _) => to_disk(reader, &file, volume, &name, part).await,
+            (Place::Disks(_), _) => {
+                let to = copy_path(&own_folder(collection, volume, node), &name);
+                to_disk(reader, &file, volume, &to, part).await
+            }
             (Place::Bucket, Some(bucket)) => match bucket.len(&key).await {
                 Ok(bytes) if bytes == part.bytes => continue,
                 _ => to_bucket(reader, &file, bucket, &key).await,
@@ -194,20 +204,19 @@ async fn to_disk(
     reader: &Reader,
     file: &SharedFile,
     volume: &VolumeSettings,
-    name: &PartName,
+    to: &Path,
     part: &Part,
 ) -> Verified<()> {
-    let to = copy_path(&volume.folder, name);
-    if disk::sha256(&to).await.is_ok_and(|sha256| sha256 == part.sha256) {
+    if disk::sha256(to).await.is_ok_and(|sha256| sha256 == part.sha256) {
         return Ok(Ok(()));
     }
 
-    let space = disk::check_space(&to, part.bytes, volume.reserve_bytes).await;
+    let space = disk::check_space(to, part.bytes, volume.reserve_bytes).await;
     space.with_context(|| format!("{} has no room beside its reserve", volume.folder.display()))?;
     let scratch = volume.folder.join("scratch");
     disk::create_folder(&scratch).await?;
 
-    let partial = LocalFile::Partial(scratch.join(name.to_string()));
+    let partial = LocalFile::Partial(scratch.join(to.file_name().unwrap_or_default()));
     let (reading, copy) = match reader.read(&file.key, File::create(partial.path())?).await? {
         Ok(read) => read,
         Err(flaw) => return Ok(Err(flaw)),
@@ -215,7 +224,7 @@ async fn to_disk(
     let verdict = reader.judge(file, reading).await?;
     if verdict.is_ok() {
         copy.sync_data()?;
-        move_into_place(partial.path(), &to).await?;
+        move_into_place(partial.path(), to).await?;
     }
     Ok(verdict)
 }

@@ -2,17 +2,21 @@
 //! deleted. Both outlast a request, so a node is asked to begin, and then how far it is. Only one
 //! node of a cluster works at a time, because both load its disk, and damaged rows stop it.
 //!
-//! Codemap: `model` the JSON; `schedule` the periodic scrub. The store scrubs the copies of
-//! stored files by itself.
+//! Codemap: `model` the JSON; `schedule` the periodic scrub; `purge` the compaction that follows an
+//! erasure. The store scrubs the copies of stored files by itself.
 
 pub(crate) mod model;
+mod purge;
 mod schedule;
 
 use std::{
-    fs,
+    fs, io,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -20,6 +24,7 @@ use anyhow::Context as _;
 use cluster_raft::{ClusterHandle, DataFault, ReclaimStep, ScrubReport};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use platform_log::LogClient;
 use proto::time::LogTime;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
@@ -48,6 +53,9 @@ pub trait NodeFiles: Send + Sync {
     }
 }
 
+/// Removes what is left of the deleted files of chat.
+pub type EraseFiles = Box<dyn Fn() -> BoxFuture<'static, io::Result<()>> + Send + Sync>;
+
 /// What a node's upkeep looks after.
 pub struct UpkeepSettings {
     /// The data folder.
@@ -58,32 +66,51 @@ pub struct UpkeepSettings {
     pub scrub_every: Option<Duration>,
     /// All other files.
     pub files: Vec<Arc<dyn NodeFiles>>,
+    /// For the files of chat, which the store scrubs.
+    pub erase_files: EraseFiles,
+    /// How soon after an erasure the node is to have compacted its files.
+    pub purge_within: Duration,
 }
 
 /// The scrubs and compactions of this node.
 pub struct Upkeep {
     cluster: ClusterHandle,
+    log: LogClient,
     process: Arc<Process>,
     cluster_folder: PathBuf,
     files: Vec<Arc<dyn NodeFiles>>,
+    erase_files: EraseFiles,
     schedule: ScrubSchedule,
+    is_purge_due: AtomicBool,
     run: Mutex<Option<UpkeepRun>>,
 }
 
 impl Upkeep {
-    /// Until it is dropped, it scrubs when that is due, and answers other nodes through `process`.
+    /// Until it is dropped, it scrubs and purges when that is due, and answers other nodes through
+    /// `process`.
     #[must_use]
     pub fn start(
         settings: UpkeepSettings,
         cluster: ClusterHandle,
+        log: &LogClient,
         process: Arc<Process>,
     ) -> Arc<Self> {
-        let UpkeepSettings { data, cluster_folder, scrub_every, files } = settings;
-        let schedule = ScrubSchedule::new(&data, scrub_every);
-        let run = Mutex::default();
-        let upkeep = Arc::new(Self { cluster, process, cluster_folder, files, schedule, run });
+        let UpkeepSettings { data, cluster_folder, scrub_every, files, erase_files, purge_within } =
+            settings;
+        let upkeep = Arc::new(Self {
+            cluster,
+            log: log.clone(),
+            process,
+            cluster_folder,
+            files,
+            erase_files,
+            schedule: ScrubSchedule::new(&data, scrub_every),
+            is_purge_due: AtomicBool::new(false),
+            run: Mutex::default(),
+        });
 
         upkeep.process.attach_upkeep(&upkeep);
+        tokio::spawn(purge::purge_when_due(Arc::downgrade(&upkeep), log.subscribe(), purge_within));
         if scrub_every.is_some() {
             tokio::spawn(schedule::scrub_when_due(Arc::downgrade(&upkeep)));
         }
@@ -94,6 +121,7 @@ impl Upkeep {
         UpkeepStatus {
             run: self.run.lock().clone(),
             is_scrub_due: self.schedule.is_due(self.cluster.now()),
+            is_purge_due: self.is_purge_due.load(Ordering::Relaxed),
             obstacle: self.obstacle(),
         }
     }
@@ -104,6 +132,13 @@ impl Upkeep {
         task: UpkeepTask,
         by: &str,
     ) -> Result<UpkeepRun, UpkeepRefusal> {
+        let run = self.claim(task, by)?;
+        tokio::spawn(self.work(task, run.started_at));
+        Ok(run)
+    }
+
+    /// Notes a run as the current one. The caller has it done by [`Self::work`].
+    fn claim(&self, task: UpkeepTask, by: &str) -> Result<UpkeepRun, UpkeepRefusal> {
         if let Some(obstacle) = self.obstacle() {
             return Err(UpkeepRefusal::Obstacle(obstacle));
         }
@@ -118,7 +153,6 @@ impl Upkeep {
         drop(current);
 
         tracing::info!(by, "the {task} of this node's files begins");
-        tokio::spawn(self.work(task, started_at));
         Ok(run)
     }
 
@@ -199,7 +233,7 @@ impl Upkeep {
 
     async fn compact(&self) -> UpkeepOutcome {
         let bytes_before = self.used_bytes().await;
-        let compacted = self.erase_deleted().await;
+        let compacted = self.purge().await;
         UpkeepOutcome {
             bytes_before,
             bytes_after: self.used_bytes().await,
@@ -225,7 +259,9 @@ impl Upkeep {
                 erased.await.context(files.name())?;
             }
         }
-        Ok(())
+
+        self.on_step("removing what is left of deleted files".to_owned());
+        (self.erase_files)().await.context("deleted files")
     }
 
     async fn used_bytes(&self) -> u64 {

@@ -43,6 +43,8 @@ pub(crate) struct UpkeepStatus {
     pub(crate) run: Option<UpkeepRun>,
     /// Its periodic scrub waits for its turn.
     pub(crate) is_scrub_due: bool,
+    /// Its compaction after an erasure waits for its turn.
+    pub(crate) is_purge_due: bool,
     /// Why no run can begin or end.
     pub(crate) obstacle: Option<String>,
 }

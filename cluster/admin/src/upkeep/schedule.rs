@@ -114,9 +114,12 @@ impl UpkeepStatus {
         (self.obstacle.is_none() && now < run.started_at + TURN_MAX).then_some(run.task)
     }
 
+    pub(super) fn is_running(&self) -> bool {
+        self.run.as_ref().is_some_and(|run| run.outcome.is_none())
+    }
+
     fn waits_for_turn(&self) -> bool {
-        let is_running = self.run.as_ref().is_some_and(|run| run.outcome.is_none());
-        self.is_scrub_due && self.obstacle.is_none() && !is_running
+        self.is_scrub_due && self.obstacle.is_none() && !self.is_running()
     }
 }
 

@@ -2,9 +2,11 @@
 
 mod copies;
 mod downloads;
+mod exports;
 mod holders;
 mod links;
 mod lists;
+mod reported;
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
@@ -25,7 +27,7 @@ fn tus(owner: &Client, method: &str, path: &str) -> Request {
 }
 
 /// Creates an upload, and returns its file's id.
-async fn create(owner: &Client, name: &str, bytes: usize) -> String {
+pub(crate) async fn create(owner: &Client, name: &str, bytes: usize) -> String {
     let creation = tus(owner, "POST", "/v1/uploads")
         .header("upload-length", &bytes.to_string())
         .header("upload-metadata", &format!("filename {}", STANDARD.encode(name)));
@@ -42,12 +44,12 @@ async fn append(owner: &Client, id: &str, offset: usize, bytes: &[u8]) {
 }
 
 /// A complete upload.
-struct File {
-    id: String,
-    url: String,
+pub(crate) struct File {
+    pub(crate) id: String,
+    pub(crate) url: String,
 }
 
-async fn upload(owner: &Client, name: &str, bytes: &[u8]) -> File {
+pub(crate) async fn upload(owner: &Client, name: &str, bytes: &[u8]) -> File {
     let id = create(owner, name, bytes.len()).await;
     append(owner, &id, 0, bytes).await;
     let url = describe(owner, &id).await["url"].as_str().unwrap().to_owned();

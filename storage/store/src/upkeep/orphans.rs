@@ -13,6 +13,7 @@ use state_machine::objects::{self, Object, ObjectId, Record};
 use storage_io::disk;
 use tokio::fs;
 
+use super::trash;
 use crate::{Volume, stems_in};
 
 /// How long unknown copies are kept.
@@ -57,6 +58,28 @@ pub(super) async fn sweep(volume: &Volume) -> io::Result<()> {
         tracing::warn!(orphans, ?folder, "files that the log does not know are kept for 7 days");
     }
     Ok(())
+}
+
+impl Volume {
+    /// Returns when the folder and the bucket have no bytes of an object that was deleted before
+    /// the call.
+    ///
+    /// # Errors
+    /// Some are left.
+    pub async fn erase_deleted(&self) -> io::Result<()> {
+        let shards = (0..=u8::MAX).map(|shard| self.folder.shard(shard));
+        for folder in shards.chain([self.folder.orphans(), self.folder.damaged()]) {
+            let ids = without_row(self, folder).await?;
+            for (id, _) in ids.iter().filter(|(_, record)| *record == Record::Deleted) {
+                if !self.stamp_folder().await? {
+                    let cause = format!("{} is another cluster's", self.folder.root().display());
+                    return Err(io::Error::other(cause));
+                }
+                self.folder.remove(id).await?;
+            }
+        }
+        trash::until_emptied(self).await
+    }
 }
 
 /// The ids in a folder. Two collections may have been given the same one.

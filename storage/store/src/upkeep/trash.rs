@@ -1,6 +1,6 @@
 //! Deletion from S3. The leader does it; it can be repeated, so two leaders do no harm.
 
-use std::{io, time::Duration};
+use std::{collections::BTreeSet, io, time::Duration};
 
 use futures_util::future::join_all;
 use proto::error::NodeError;
@@ -9,7 +9,7 @@ use state_machine::{
     objects::{self, Collection, ObjectId},
 };
 use storage_io::Ownership;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::TICK;
 use crate::{Operation, Volume};
@@ -18,6 +18,8 @@ use crate::{Operation, Volume};
 const PURGES_MAX: usize = 16;
 /// The pause after S3 has failed.
 const PURGE_AGAIN_AFTER: Duration = Duration::from_secs(10);
+/// How long [`until_emptied`] waits for a trash that does not shrink.
+const STUCK_AFTER: Duration = Duration::from_mins(1);
 
 /// Empties the trash of a volume that has a bucket.
 pub(super) async fn run(volume: &Volume) {
@@ -25,6 +27,35 @@ pub(super) async fn run(volume: &Volume) {
         let pause = if volume.node.log.is_leader() { purge(volume).await } else { Ok(TICK) };
         sleep(pause.unwrap_or(PURGE_AGAIN_AFTER)).await;
     }
+}
+
+/// Waits until the leader has deleted all that is in the trash now.
+pub(super) async fn until_emptied(volume: &Volume) -> io::Result<()> {
+    if volume.bucket().is_none() {
+        return Ok(());
+    }
+
+    let mut left = whole_trash(volume).await?;
+    let mut shrunk_at = Instant::now();
+    while !left.is_empty() {
+        if shrunk_at.elapsed() > STUCK_AFTER {
+            return Err(io::Error::other(format!("{} are still in the bucket", left.len())));
+        }
+        sleep(TICK).await;
+
+        let still_there = &left & &whole_trash(volume).await?;
+        if still_there.len() < left.len() {
+            shrunk_at = Instant::now();
+        }
+        left = still_there;
+    }
+    Ok(())
+}
+
+async fn whole_trash(volume: &Volume) -> io::Result<BTreeSet<ObjectId>> {
+    let collection = volume.collection;
+    let trash = volume.node.log.read(move |rows| objects::trash(rows, collection, usize::MAX));
+    Ok(trash.await.map_err(io::Error::other)?.into_iter().collect())
 }
 
 /// Deletes some objects from S3, and returns the pause before the next ones.

@@ -1,0 +1,105 @@
+// An erasure on real nodes: it outlasts their deaths, and a restore does not undo it.
+
+import { strict as assert } from "node:assert";
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { operatorToken } from "../../harness/call-history.mjs";
+import { backendToken, chatToken, enroll, newCmid, ok, rest, text } from "../../harness/chat.mjs";
+import { upload } from "../../harness/files.mjs";
+import { extended } from "../../harness/scenario.mjs";
+import { until } from "../../harness/wait.mjs";
+import { filesIn } from "../library/kit/ingest.mjs";
+import { attempt, dataOf, form, machines } from "./kit.mjs";
+
+const MARK = "qwjzerasedvxk";
+const MESSAGES = "/conversations/c:ada:zoe/messages";
+const IMPORT_MAX = 500;
+const PURGE_AT_ONCE = { STOA_CHAT__PURGE_WITHIN_HOURS: "0" };
+
+const ask = (node, method, path, body) => ok(node, method, path, { token: backendToken(), body });
+const inState = (node, state) => until(`zoe to be ${state}`, async () => (await ask(node, "GET", "/erasures/zoe")).state === state);
+
+async function succeeds(args, env) {
+  const { code, printed } = await attempt(args, env);
+  assert.equal(code, 0, printed);
+  return printed;
+}
+
+/** Zoe writes so many imports of messages, and uploads a file. */
+async function write(node, imports) {
+  await enroll(node, ["ada", "zoe"]);
+  for (let done = 0; done < imports; done += 1) {
+    const messages = Array.from({ length: IMPORT_MAX }, () => ({ cmid: newCmid(), sender: "zoe", content: text(MARK) }));
+    await ask(node, "POST", `${MESSAGES}/import`, { messages });
+  }
+  await upload(node, chatToken({ sub: "zoe" }), Buffer.from(MARK), MARK);
+}
+
+async function filesWithMark(node) {
+  const found = [];
+  for (const { path } of await filesIn(dataOf(node))) {
+    // A running node replaces some of its files.
+    if ((await readFile(path).catch(() => "")).includes(MARK)) found.push(path);
+  }
+  return found;
+}
+
+async function jobOf(node) {
+  const { jobs } = await ok(node, "GET", "/jobs", { token: operatorToken() });
+  return jobs.find(({ kind }) => kind === "remove_messages");
+}
+
+extended("an erasure ends although the job's node is killed, and then the leader", {}, async ({ later }) => {
+  const cluster = later(await machines(3, PURGE_AT_ONCE));
+  const nodes = cluster.all;
+  await form(nodes);
+  await write(nodes[0], 20);
+
+  await ask(nodes[0], "DELETE", "/accounts/zoe?erase=true");
+  const holderId = await until("the job's node", async () => (await jobOf(nodes[0]))?.node);
+  const holder = nodes.find(({ id }) => id === holderId);
+  await holder.end();
+
+  const others = nodes.filter((node) => node !== holder);
+  await until("another node to take the job", async () => ![holderId, null].includes((await jobOf(others[0])).node ?? null));
+  const leaderId = await cluster.leader(others);
+  assert.equal((await ask(others[0], "GET", "/erasures/zoe")).state, "erasing");
+  const leader = nodes.find(({ id }) => id === leaderId);
+  await leader.end();
+
+  await holder.spawn();
+  await until("the others to purge", async () => `${(await ask(holder, "GET", "/erasures/zoe")).waitsFor}` === `${leaderId}`);
+  await leader.spawn();
+  await inState(leader, "purged");
+  for (const node of nodes) assert.deepEqual(await filesWithMark(node), []);
+});
+
+extended("the restore of an older backup erases again whom the newest has as erased", {}, async ({ later }) => {
+  const cluster = later(await machines(2, PURGE_AT_ONCE));
+  const [old, restored] = cluster.all;
+  const folder = join(cluster.dir, "backup");
+  const backUp = () => succeeds(["backup", "--url", old.http, "--to", folder]);
+  await form([old]);
+  await write(old, 1);
+  await ask(old, "POST", "/messages?as=ada", { user: "zoe", content: text("kept") });
+  await backUp();
+
+  // The older backup does not know this one.
+  await enroll(old, ["yan"]);
+  for (const user of ["yan", "zoe"]) await ask(old, "DELETE", `/accounts/${user}?erase=true`);
+  await backUp();
+  await old.end();
+
+  const [older] = (await readdir(join(folder, "rows"))).filter((name) => name.endsWith(".backup")).sort();
+  const env = { ...restored.env, STOA_PORT_BASE: `${restored.base}` };
+  assert.match(await succeeds(["restore", join(folder, "rows", older), "--data", dataOf(restored)], env), /has 2 erasures/);
+  await restored.spawn();
+
+  const page = JSON.stringify(await ask(restored, "GET", `${MESSAGES}?down=true`));
+  assert.ok(page.includes("kept") && !page.includes(MARK), page);
+  assert.equal((await rest(restored, "GET", "/account", { token: chatToken({ sub: "zoe" }) })).status, 404);
+  assert.equal((await rest(restored, "POST", "/accounts", { token: backendToken(), body: { user: "yan" } })).status, 409);
+  await inState(restored, "purged");
+  assert.deepEqual(await filesWithMark(restored), []);
+});
