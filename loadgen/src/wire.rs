@@ -13,7 +13,7 @@ pub(crate) use pb::{client_frame::Body as ClientBody, server_frame::Body as Serv
 
 /// A frame as it is sent.
 pub(crate) fn encode(rid: u32, ask: ClientBody) -> Vec<u8> {
-    pb::ClientFrame { rid, body: Some(ask) }.encode_to_vec()
+    pb::ClientFrame { rid, body: Some(ask), ..pb::ClientFrame::default() }.encode_to_vec()
 }
 
 /// A text.

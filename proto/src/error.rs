@@ -131,12 +131,15 @@ codes! {
     3031 TooMany "a count limit is reached" "Remove some first; the message names what.";
     3032 KeyUsed "the client key was used for something else" "Make another key for another request.";
     3033 OutOfOrder "an imported message is older than the last one of its conversation" "Import in order of time, before the conversation is used.";
+    3034 AlreadySent "the scheduled message has been sent" "Edit or recall the message instead.";
     3040 PasswordWrong "the user or the password is wrong" "Check both. After several tries one has to wait a minute.";
     3041 SignUpClosed "sign-up is disabled" "Ask an administrator for an account.";
     3042 PasswordWeak "the password is shorter than 8 or longer than 256 bytes" "Use another password.";
     3050 LiveThrottled "live chat is throttling messages of this priority" "Wait as long as the retry field says; the message was not sent.";
     3051 LiveNotJoined "the client is not in the live chat" "Join it first.";
     3052 LiveUnavailable "live chat has no leader now" "Try again after the retry field says; another node takes it over.";
+    3053 EnvelopeEmpty "all shares of the red envelope are claimed" "Nothing can be done; this user has no share.";
+    3054 EnvelopeExpired "the red envelope has expired" "Nothing can be done; this user has no share.";
     3060 CallbackRefused "the application's back end refused this" "Show the message; it starts with the back end's own code, if any.";
     3061 CallbackUnavailable "the back end that must approve this does not answer" "Try again after the retry field says.";
     4001 SdpMalformed "the session description could not be read" "Correct the SDP; the message says where it fails.";

@@ -12,9 +12,10 @@ use proto::{
     error::NodeError,
     im::{
         Action, Actor, Command, ConversationId, DeviceId, Profile, Reject, Reply, Sequence, UserId,
-        command::ConversationAction,
+        command::{ConversationAction, Guard, RequestKey},
     },
 };
+use state_chat::ChatRows;
 use state_machine::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
@@ -89,7 +90,9 @@ impl Chat {
         mut command: Command,
         options: ReviewOptions,
     ) -> Result<Pending, Error> {
-        command.action = self.for_present_level(command.action).await?;
+        let (guard, action) = command.action.split_guard();
+        let guard = if self.has_guards() { guard } else { Guard::default() };
+        command.action = self.for_present_level(action).await?;
         if let Action::DeliveredMany(cursors) = &command.action
             && self.shared.log.level() < command.action.level()
         {
@@ -99,13 +102,14 @@ impl Chat {
         let kind = Kind::of(&command.action).filter(|_| !options.is_skipped);
         let is_reviewed = kind.is_some_and(|kind| self.reviewer_of(kind).is_some());
         if !is_reviewed && options.context.is_empty() && !self.order.is_busy_for(&command) {
+            command.action = command.action.with_guard(guard);
             return self.start_command(command).await;
         }
         let (chat, turn) = (self.clone(), self.hold(Lane::of(&command))?);
         let (back, reply) = oneshot::channel();
         let parent = platform_traces::Parent::current();
         tokio::spawn(parent.scope(async move {
-            let reply = chat.review_and_submit(command, options, turn).await;
+            let reply = chat.review_and_submit(command, guard, options, turn).await;
             // The caller may be gone.
             let _ = back.send(reply.map_err(request_error));
         }));
@@ -192,9 +196,17 @@ impl Chat {
     async fn review_and_submit(
         &self,
         mut command: Command,
+        guard: Guard,
         options: ReviewOptions,
         mut turn: Turn,
     ) -> Result<Reply, Error> {
+        // The back end could refuse the repetition of what it has allowed, such as one more group.
+        let first_reply = self.first_reply(&command.actor, guard.key).await;
+        if let Some(reply) = first_reply.transpose() {
+            turn.wait().await;
+            return reply;
+        }
+
         let ReviewOptions { is_skipped, context } = options;
         let verdict = if is_skipped {
             Ok(())
@@ -203,12 +215,30 @@ impl Chat {
         };
         turn.wait().await;
         verdict?;
+        command.action = command.action.with_guard(guard);
         if self.is_reported(&context) {
             return self.change_with_context(command, context).await;
         }
         let pending = self.start_command(command).await?;
         drop(turn);
         self.wait_for_reply(pending).await
+    }
+
+    /// The reply that a request got, if it has a key and has taken effect already.
+    async fn first_reply(
+        &self,
+        actor: &Actor,
+        key: Option<RequestKey>,
+    ) -> Result<Option<Reply>, Error> {
+        let (Actor::User { user, .. } | Actor::Backend { user: Some(user) }, Some(key)) =
+            (actor, key)
+        else {
+            return Ok(None);
+        };
+
+        let user = user.clone();
+        self.catch_up().await?;
+        Ok(self.shared.log.read(move |rows| ChatRows(rows).first_reply(&user, key)).await?)
     }
 
     /// As [`Self::change`], with a text for the after-callbacks that the command causes.

@@ -16,6 +16,11 @@ use state_chat::ChatRows;
 use crate::chat::Chat;
 
 impl Chat {
+    /// Whether the cluster's level has guards. Below it they are dropped, as older nodes do.
+    pub(crate) fn has_guards(&self) -> bool {
+        self.shared.log.level() >= Level::RELEASE_0_4
+    }
+
     /// The action, or an older one with the same effect if the cluster's level lacks it.
     pub(crate) async fn for_present_level(&self, action: Action) -> Result<Action, Error> {
         if action.level() < Level::RELEASE_0_4 || self.shared.log.level() >= Level::RELEASE_0_4 {

@@ -199,6 +199,7 @@ async fn write_some(
                 cmid: cmid.to_vec().into(),
                 content: Some(text(format!("message {sent} of those that come while one is away"))),
                 options: None,
+                seen: None,
             };
             socket.send(ClientBody::Send(send)).await?;
             sent += 1;

@@ -134,6 +134,7 @@ async fn write(
                 cmid: cmid.to_vec().into(),
                 content: Some(text("probe".into())),
                 options: None,
+                seen: None,
             };
             match timeout(AFTER, socket.ask(ClientBody::Send(send))).await {
                 Ok(response) => match response? {

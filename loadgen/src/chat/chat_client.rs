@@ -233,6 +233,7 @@ impl ChatClient {
             cmid: cmid.to_vec().into(),
             content: Some(text(self.words.clone())),
             options: None,
+            seen: None,
         };
         self.noted.late.push(clock::now().saturating_duration_since(sending.due));
         let rid = self.socket.send(ClientBody::Send(send)).await?;

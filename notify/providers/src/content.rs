@@ -46,6 +46,8 @@ pub(crate) struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     sequence: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    thread: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) count: Option<u32>,
     #[serde(skip_serializing_if = "str::is_empty")]
     sender: &'a str,
@@ -108,6 +110,7 @@ impl<'a> Data<'a> {
                 if alert.sender_name.is_empty() { &alert.sender } else { &alert.sender_name };
             self.conversation = &alert.conversation;
             self.sequence = Some(alert.sequence).filter(|sequence| *sequence > 0);
+            self.thread = alert.thread;
             self.sender = &alert.sender;
             self.sender_name = cut(name, NAME_BYTES_MAX);
             self.group_name = cut(&alert.group_name, NAME_BYTES_MAX);

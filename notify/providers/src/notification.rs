@@ -55,6 +55,8 @@ pub struct Alert {
     pub conversation: String,
     /// The newest message's sequence, or 0.
     pub sequence: u64,
+    /// The root of its thread, if that message is a reply.
+    pub thread: Option<u64>,
     /// How many unread messages it stands for.
     pub count: u32,
     /// The user id of who wrote, asks or calls.

@@ -188,7 +188,8 @@ impl Composer<'_> {
         let is_mention = *class == Class::Mention && event == Event::Message;
         let event = if is_mention { Event::Mention } else { event };
         let alert = self.alert(event, &message.sender?, Some(conversation));
-        Some(Alert { sequence: seq.0, count, text, ..alert })
+        let thread = message.options.thread.map(|root| root.0);
+        Some(Alert { sequence: seq.0, thread, count, text, ..alert })
     }
 
     fn invitation(&self, group: &ConversationId) -> Option<Alert> {
@@ -218,7 +219,8 @@ impl Composer<'_> {
             return Some(Action::Withdraw);
         }
         let alert = self.alert(Event::Recalled, &message.sender?, Some(conversation));
-        Some(Action::Replace(Alert { sequence: seq.0, ..alert }))
+        let thread = message.options.thread.map(|root| root.0);
+        Some(Action::Replace(Alert { sequence: seq.0, thread, ..alert }))
     }
 
     /// The number of unread messages, if `seq` is among them.

@@ -51,6 +51,10 @@ pub struct Message {
     /// Those of `reactions` that the viewer gave. Not stored here: queries add them.
     #[serde(skip)]
     pub own_reactions: Vec<String>,
+    /// Its sender's read cursor, if sending did not move that up to the message. Not stored: only
+    /// the event of a new message has it.
+    #[serde(skip)]
+    pub sender_read: Option<Sequence>,
 }
 
 /// What a message holds.
@@ -303,6 +307,33 @@ pub struct Edit {
 }
 
 impl Message {
+    /// What is left of it once its content is gone: its place, its sender, and what unread counts
+    /// depend on. An option that is not named here goes.
+    #[must_use]
+    pub fn tombstone(&self, how: RemovalReason, by: Option<UserId>, at: LogTime) -> Self {
+        Self {
+            seq: self.seq,
+            at: self.at,
+            sender: self.sender.clone(),
+            key: self.key,
+            body: Body::Gone { how, by, at },
+            options: MessageOptions {
+                no_unread: self.options.no_unread,
+                thread: self.options.thread,
+                ..MessageOptions::default()
+            },
+            counted: self.counted,
+            revision: self.revision,
+            thread: self.thread.clone(),
+            edits: 0,
+            edited_at: None,
+            reactions: BTreeMap::new(),
+            pinned: false,
+            own_reactions: Vec::new(),
+            sender_read: None,
+        }
+    }
+
     /// Whether it can count as unread in its conversation: true for user messages outside threads
     /// that do not opt out, provided the conversation counts unread messages.
     #[must_use]

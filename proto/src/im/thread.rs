@@ -13,7 +13,7 @@ use crate::time::LogTime;
 /// What every member sees of a thread that has replies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadSummary {
-    /// How many replies were sent, including those whose content is gone.
+    /// How many replies it has. Recalled ones count; from level 5 on, deleted and expired do not.
     pub replies: u32,
     /// The newest reply.
     pub last_seq: Sequence,
@@ -40,6 +40,8 @@ pub struct ThreadView {
     pub unread: u64,
     /// Whether the user follows it.
     pub following: bool,
+    /// In a private conversation, the peer has read the replies up to here.
+    pub peer_read: Sequence,
 }
 
 /// A place in a list of threads, which descends by their newest replies.

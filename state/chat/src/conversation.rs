@@ -65,14 +65,7 @@ pub(crate) fn act(
         ConversationAction::Clear => Ok(clear(tx, part)),
         ConversationAction::Hide { clear } => Ok(hide(tx, part, *clear)),
         ConversationAction::HideMessages { seqs } => hide_messages(tx, &part, seqs),
-        ConversationAction::ReadThread { seq, .. } if *seq > part.head.head => {
-            Err(Reject::MessageNotFound { seq: *seq })
-        }
-        ConversationAction::ReadThread { root, seq } => {
-            let thread = part.thread(tx, *root)?;
-            thread_cursor::update(tx, &thread, user, |cursor| cursor.read = cursor.read.max(*seq));
-            Ok(Reply::Done)
-        }
+        ConversationAction::ReadThread { root, seq } => read_thread(tx, &part, *root, *seq),
         ConversationAction::FollowThread { root, on } => {
             let thread = part.thread(tx, *root)?;
             thread_cursor::update(tx, &thread, user, |cursor| cursor.following = *on);
@@ -108,6 +101,32 @@ fn read(tx: &mut Tx<'_>, mut part: Participation<'_>, seq: Sequence) -> Result<R
     Ok(Reply::Done)
 }
 
+fn read_thread(
+    tx: &mut Tx<'_>,
+    part: &Participation<'_>,
+    root: Sequence,
+    seq: Sequence,
+) -> Result<Reply, Reject> {
+    if seq > part.head.head {
+        return Err(Reject::MessageNotFound { seq });
+    }
+    let thread = part.thread(tx, root)?;
+    let before = thread_cursor::read_up_to(tx, part.user, part.conversation, root);
+    thread_cursor::update(tx, &thread, part.user, |cursor| cursor.read = cursor.read.max(seq));
+
+    if seq > before {
+        tx.emit(Event::ThreadRead {
+            conversation: part.conversation.clone(),
+            user: part.user.clone(),
+            root,
+            thread_read: seq,
+            read: part.member.read,
+            delivered: part.member.delivered,
+        });
+    }
+    Ok(Reply::Done)
+}
+
 /// Moves the read cursor forward; returns whether it moved.
 fn move_read(tx: &mut Tx<'_>, part: &mut Participation<'_>, seq: Sequence) -> bool {
     if seq <= part.member.read {
@@ -122,7 +141,12 @@ fn move_read(tx: &mut Tx<'_>, part: &mut Participation<'_>, seq: Sequence) -> bo
 
 /// How many messages up to `seq` count as unread. Before the first that is kept it is what was
 /// counted when that was cut off, which makes no difference to what is unread.
-fn counted_at(tx: &Tx<'_>, conversation: &ConversationId, head: &Head, seq: Sequence) -> u64 {
+pub(crate) fn counted_at(
+    tx: &Tx<'_>,
+    conversation: &ConversationId,
+    head: &Head,
+    seq: Sequence,
+) -> u64 {
     if seq >= head.head {
         return head.counted;
     }

@@ -4,8 +4,9 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Body, ConversationId, Event, Head, Member, Message, Reject, Reply, Role, Sequence, UserId,
-        command::MessageAction,
+        Body, ConversationId, Event, Head, Member, Message, MessageOptions, Reject, Reply, Role,
+        Sequence, UserId,
+        command::{MessageAction, OptionsChange},
         event::GroupPart,
         group::Pin,
         limit::{EDITS_MAX, PINS_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, REACTIONS_PER_USER_MAX},
@@ -24,7 +25,8 @@ use crate::{
     key::{self, table},
     message,
     reaction::stored_spellings,
-    thread,
+    thread::{self, OpenThread},
+    thread_cursor,
     tx::{self, Tx},
 };
 
@@ -51,7 +53,10 @@ pub(crate) fn act(
     }
     let changed = match action {
         MessageAction::Withdraw { how } => withdraw(tx, &mut case, *how)?,
-        MessageAction::Edit { content } => edit(tx, &mut case, content)?,
+        MessageAction::Edit { content } => edit(tx, &mut case, content, &OptionsChange::default())?,
+        MessageAction::EditWithOptions { content, options } => {
+            edit(tx, &mut case, content, options)?
+        }
         MessageAction::React { reaction, on } => react(tx, &mut case, reaction, *on)?,
         MessageAction::Pin { on } => pin(tx, &mut case, *on)?,
     };
@@ -177,7 +182,8 @@ fn withdraw(
     Ok(true)
 }
 
-/// Takes content, earlier forms, reactions and pin away from a message. The caller revises it.
+/// Leaves only a message's tombstone, and removes the rows that hang on it. The caller revises it
+/// and writes the head. If it is a reply, its root may be revised here.
 pub(crate) fn empty(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
@@ -185,32 +191,44 @@ pub(crate) fn empty(
     message: &mut Message,
     (how, by): (RemovalReason, Option<UserId>),
 ) {
-    message.body = Body::Gone { how, by, at: tx.at };
+    let tombstone = message.tombstone(how, by, tx.at);
+    let before = core::mem::replace(message, tombstone);
+    if tx.level >= Level::RELEASE_0_4 {
+        message::unindex_mentions(tx, conversation, &before);
+    } else {
+        // Older nodes keep these, and all replicas must have the same rows.
+        message.options = before.options;
+        message.edited_at = before.edited_at;
+    }
+
     if tx.level >= Level::JOBS && head.counts && message.may_count() {
         tx.put(key::gone(conversation, message.seq), &());
     }
     thread::on_emptied(tx, conversation, head, message);
-    for number in 0..message.edits {
+    for number in 0..before.edits {
         tx.remove(key::edit(conversation, message.seq, number));
     }
-    message.edits = 0;
-    if !message.reactions.is_empty() {
-        message.reactions.clear();
-        let (conversation, seq) = (conversation.clone(), message.seq);
-        expiry::schedule(tx, tx.at, &ExpiryTask::Reactions { conversation, seq });
+    if !before.reactions.is_empty() {
+        let task = ExpiryTask::Reactions { conversation: conversation.clone(), seq: message.seq };
+        expiry::schedule(tx, tx.at, &task);
     }
-    if message.pinned {
-        message.pinned = false;
+    if before.pinned {
         tx.remove(key::pin(conversation, message.seq));
         emit_pins(tx, conversation, head);
     }
 }
 
-fn edit(tx: &mut Tx<'_>, case: &mut MessageChange<'_>, new: &Content) -> Result<bool, Reject> {
+fn edit(
+    tx: &mut Tx<'_>,
+    case: &mut MessageChange<'_>,
+    new: &Content,
+    change: &OptionsChange,
+) -> Result<bool, Reject> {
     case.check_author(tx.at, tx::settings(tx).edit_within)?;
     content::check(new)?;
     let before = case.content()?.clone();
-    if before == *new {
+    let options = change.applied_to(case.message.options.clone());
+    if before == *new && options == case.message.options {
         return Ok(false);
     }
     if matches!(before, Content::Tip(_)) {
@@ -218,14 +236,42 @@ fn edit(tx: &mut Tx<'_>, case: &mut MessageChange<'_>, new: &Content) -> Result<
     }
     if let Some(member) = case.member.as_ref().filter(|_| !case.asker.backend) {
         message::check_not_muted(tx, &case.head, member)?;
+        if options.mentions.all && !case.message.options.mentions.all {
+            message::check_may_mention_all(tx, case.conversation, member.role)?;
+        }
     }
     check::room(LimitKind::Edits, case.message.edits.into(), EDITS_MAX.into())?;
+    if options != case.message.options {
+        set_options(tx, case, options)?;
+    }
+
     let row = key::edit(case.conversation, case.message.seq, case.message.edits);
     tx.put(row, &Edit { content: before, until: tx.at });
     case.message.edits += 1;
     case.message.edited_at = Some(tx.at);
     case.message.body = Body::Content(new.clone());
     Ok(true)
+}
+
+/// Gives a message other options. Its mentions then count as if it had been sent with them.
+fn set_options(
+    tx: &mut Tx<'_>,
+    case: &mut MessageChange<'_>,
+    options: MessageOptions,
+) -> Result<(), Reject> {
+    content::check_options(&options)?;
+    let MessageChange { conversation, message, .. } = case;
+    if let Some((root, sender)) = options.thread.zip(message.sender.as_ref()) {
+        let thread = OpenThread::new(tx, conversation, root, Sequence(0))?;
+        let added = &options.mentions.users - &message.options.mentions.users;
+        thread_cursor::on_mention(tx, &thread, sender, &added, Some(message.seq.previous()));
+    } else {
+        message::unindex_mentions(tx, conversation, message);
+        message::index_mentions(tx, conversation, message.seq, &options);
+    }
+
+    message.options = options;
+    Ok(())
 }
 
 fn react(

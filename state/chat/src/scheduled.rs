@@ -5,11 +5,12 @@ use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
     im::{
-        ClientKey, ConversationId, Entity, Event, Reject, Reply, UserId,
+        Body, ClientKey, ConversationId, Entity, Event, Reject, Reply, Sequence, UserId,
         command::{ScheduledMessage, Send},
         limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
         reject::LimitKind,
     },
+    level::Level,
     store::View,
     time::LogTime,
 };
@@ -21,6 +22,7 @@ use crate::{
     idempotency::{self, CompletedRequest},
     key::{self, table},
     message::{self, Timing},
+    request_key::{self, Outcome},
     thread_cursor,
     tx::{self, Tx},
 };
@@ -37,8 +39,14 @@ pub(crate) fn schedule(
 ) -> Result<Reply, Reject> {
     let user = asker.user()?;
     match idempotency::find(tx, &send.conversation, user, send.key) {
+        None if request_key::is_scheduled_sent(tx, user, send.key) => {
+            return Err(Reject::AlreadySent);
+        }
         None => {}
-        Some(CompletedRequest::Sent { .. }) => return Ok(Reply::Done),
+        Some(CompletedRequest::Sent { seq, .. }) => {
+            let is_done = tx.level < Level::RELEASE_0_4 || is_sent_as(tx, seq, send, at);
+            return if is_done { Ok(Reply::Done) } else { Err(Reject::AlreadySent) };
+        }
         Some(CompletedRequest::Counted { .. }) => return Err(Reject::KeyUsed),
     }
 
@@ -68,6 +76,14 @@ pub(crate) fn schedule(
     Ok(Reply::Done)
 }
 
+/// Whether the message `seq` is what a request asks for, which is then a mere repetition.
+fn is_sent_as(tx: &Tx<'_>, seq: Sequence, send: &Send, at: LogTime) -> bool {
+    tx.read(&key::message(&send.conversation, seq)).is_some_and(|sent| {
+        let has_content = matches!(&sent.body, Body::Content(content) if *content == send.content);
+        has_content && sent.options == send.options && at <= sent.at
+    })
+}
+
 /// Refuses a wrong address at once. Blocks, contact rules and mutes count when the time comes.
 fn check_destination(
     tx: &Tx<'_>,
@@ -89,6 +105,15 @@ fn check_destination(
         }
         ConversationId::Group(_) => Err(Reject::NotMember { user: user.clone() }),
     }
+}
+
+/// Cancels a scheduled message. An unknown key is no error, since the request may be a repetition.
+pub(crate) fn cancel(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> Result<Reply, Reject> {
+    if request_key::is_scheduled_sent(tx, user, key) {
+        return Err(Reject::AlreadySent);
+    }
+    remove(tx, user, key);
+    Ok(Reply::Done)
 }
 
 /// Removes a user's scheduled message, if there is one with this key.
@@ -116,8 +141,17 @@ pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> usize {
         message::send(tx, &sender, &scheduled.send, Timing::Scheduled)
     });
     match sent {
-        Ok(_) => remove(tx, user, key),
-        Err(reject) => store(tx, user, &ScheduledMessage { failure: Some(reject), ..scheduled }),
+        Ok(_) => {
+            remove(tx, user, key);
+            if tx.level >= Level::RELEASE_0_4 {
+                request_key::remember(tx, user, key, &Outcome::ScheduledSent);
+            }
+        }
+        Err(reject) => {
+            let conversation = scheduled.send.conversation.clone();
+            store(tx, user, &ScheduledMessage { failure: Some(reject.clone()), ..scheduled });
+            tx.emit(Event::ScheduleFailed { user: user.clone(), key, conversation, reject });
+        }
     }
     rows
 }

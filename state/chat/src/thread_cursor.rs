@@ -3,7 +3,7 @@
 //! Only those who take part in a thread have a cursor, so a reply writes for its sender, the root's
 //! author and those whom it names, and never for all members.
 
-use alloc::vec::Vec;
+use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
@@ -46,6 +46,17 @@ pub(crate) fn in_conversation(
     tx::rows(view, &prefix(user, conversation), THREAD_CURSORS_MAX as usize, |rest| rest.sequence())
 }
 
+/// How far a user has read a thread; 0 without a cursor.
+pub(crate) fn read_up_to(
+    view: &dyn View,
+    user: &UserId,
+    conversation: &ConversationId,
+    root: Sequence,
+) -> Sequence {
+    let cursor = tx::read(view, &key::thread_cursor(user, conversation, root));
+    cursor.map_or(Sequence(0), |cursor| cursor.read)
+}
+
 fn prefix(user: &UserId, conversation: &ConversationId) -> Vec<u8> {
     Key::of(table::THREAD_CURSOR).user(user).conversation(conversation).bytes()
 }
@@ -85,18 +96,7 @@ pub(crate) fn on_reply(
         });
     }
 
-    for user in &mentions.users {
-        if !is_member(tx, user) || tx.has(&key::block(user, sender)) {
-            continue;
-        }
-        // Who is called into a thread need not read its past.
-        let is_new = !tx.has(&key::thread_cursor(user, open.conversation, open.root));
-        let past = open.last_reply().filter(|_| is_new);
-        write(tx, open, user, |cursor| {
-            cursor.read = past.unwrap_or(cursor.read);
-            cursor.following = true;
-        });
-    }
+    on_mention(tx, open, sender, &mentions.users, open.last_reply());
 
     // The first reply gives a cursor to who follows by default, unless that user has unfollowed.
     let peer = open.conversation.pair().and_then(|pair| pair.other(sender));
@@ -105,6 +105,28 @@ pub(crate) fn on_reply(
         && is_member(tx, user)
     {
         write(tx, open, user, |_| {});
+    }
+}
+
+/// Has the members follow whom a reply names. `past` is the last message that does not concern
+/// them.
+pub(crate) fn on_mention(
+    tx: &mut Tx<'_>,
+    open: &OpenThread<'_>,
+    sender: &UserId,
+    mentioned: &BTreeSet<UserId>,
+    past: Option<Sequence>,
+) {
+    for user in mentioned {
+        if !tx.has(&key::own(user, open.conversation)) || tx.has(&key::block(user, sender)) {
+            continue;
+        }
+        // Who is called into a thread need not read its past.
+        let is_new = !tx.has(&key::thread_cursor(user, open.conversation, open.root));
+        write(tx, open, user, |cursor| {
+            cursor.read = past.filter(|_| is_new).unwrap_or(cursor.read);
+            cursor.following = true;
+        });
     }
 }
 

@@ -215,6 +215,7 @@ pub(crate) fn message(seq: u64) -> Message {
         pinned: false,
         thread: None,
         own_reactions: Vec::new(),
+        sender_read: None,
     }
 }
 
@@ -241,7 +242,7 @@ impl Client {
 
     pub(crate) async fn say(&mut self, rid: u32, body: client_frame::Body) {
         use prost::Message as _;
-        let frame = pb::ClientFrame { rid, body: Some(body) };
+        let frame = pb::ClientFrame { rid, body: Some(body), ..pb::ClientFrame::default() };
         let message = if self.json {
             tungstenite::Message::text(serde_json::to_string(&frame).unwrap())
         } else {
@@ -326,5 +327,6 @@ pub(crate) fn text(conversation: &str, text: &str) -> client_frame::Body {
         cmid: vec![7; 16].into(),
         content: Some(pb::Content { kind: Some(kind) }),
         options: None,
+        seen: None,
     })
 }

@@ -58,7 +58,11 @@ async fn requests_of_one_client_keep_their_order() {
 async fn a_batch_is_answered_one_by_one() {
     let world = World::start(Script::default()).await;
     let mut ada = world.enter("ada", "phone").await;
-    let ping = |rid| pb::ClientFrame { rid, body: Some(client_frame::Body::Ping(pb::Ping {})) };
+    let ping = |rid| pb::ClientFrame {
+        rid,
+        body: Some(client_frame::Body::Ping(pb::Ping {})),
+        ..pb::ClientFrame::default()
+    };
     let batch = |frames| client_frame::Body::Batch(pb::ClientBatch { frames });
     ada.say(0, batch(vec![ping(2), ping(3)])).await;
     assert_eq!(ada.answer(2).await, Body::Done(pb::Done {}));
@@ -239,7 +243,11 @@ async fn who_sends_too_much_is_told_and_then_closed() {
     let mut ada = world.enter("ada", "phone").await;
     for rid in 2..20 {
         let body = Some(client_frame::Body::Ping(pb::Ping {}));
-        let frame = prost::Message::encode_to_vec(&pb::ClientFrame { rid, body });
+        let frame = prost::Message::encode_to_vec(&pb::ClientFrame {
+            rid,
+            body,
+            ..pb::ClientFrame::default()
+        });
         if ada.socket.send(tungstenite::Message::binary(frame)).await.is_err() {
             break;
         }

@@ -140,6 +140,7 @@ fn message(seq: u64) -> Box<Message> {
         pinned: false,
         thread: None,
         own_reactions: Vec::new(),
+        sender_read: None,
     })
 }
 

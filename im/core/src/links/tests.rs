@@ -28,7 +28,7 @@ fn image(url: &str, thumbnail: &str) -> Content {
 /// What is stored of a content that Ada sends.
 fn read(content: pb::Content) -> Content {
     let (to, cmid) = (Some(pb::send::To::User("bob".into())), vec![1; 16].into());
-    let send = pb::Send { to, cmid, content: Some(content), options: None };
+    let send = pb::Send { to, cmid, content: Some(content), options: None, seen: None };
     let actor = RequestActor { user: &"ada".parse().unwrap(), key: ClientKey::default() };
     match requests::read(pb::client_frame::Body::Send(send), &actor).unwrap().unwrap().action {
         Some(Action::Send(send)) => send.content,

@@ -99,7 +99,7 @@ fn friend_group(set: pb::FriendGroupSet) -> Read {
     let name = set.name.clone();
     let name = text::label(name);
     let action = match (number, name.is_empty()) {
-        (0, _) => FriendGroupAction::Create { name },
+        (0, _) if !set.existing => FriendGroupAction::Create { name },
         (_, true) => FriendGroupAction::Remove { number },
         (_, false) => FriendGroupAction::Rename { number, name },
     };

@@ -1,8 +1,11 @@
 //! Conversion of message content and options to and from the wire schema.
 
+use std::collections::BTreeSet;
+
 use platform_http::Error;
 use proto::{
     im::{
+        command::OptionsChange,
         group::Role,
         id::{Sequence, UserId},
         message::{
@@ -111,6 +114,30 @@ pub fn read_options(options: Option<pb::Options>) -> Result<MessageOptions, Erro
     })
 }
 
+/// Reads the options of an edit.
+///
+/// # Errors
+/// A mention is no id, or mentions are both given and cleared.
+pub fn read_options_change(options: pb::EditOptions) -> Result<OptionsChange, Error> {
+    let users: BTreeSet<UserId> = text::users("mentions", &options.mentions)?;
+    if options.clear_mentions && !users.is_empty() {
+        return Err(Error::field("options.clearMentions", "this contradicts mentions"));
+    }
+    let mentions = (options.clear_mentions || !users.is_empty()).then_some(users);
+    Ok(OptionsChange { mentions, mention_all: options.mention_all, data: options.data })
+}
+
+/// The options of an edit in wire form.
+#[must_use]
+pub fn write_options_change(change: &OptionsChange) -> pb::EditOptions {
+    pb::EditOptions {
+        mentions: names(change.mentions.iter().flatten()),
+        clear_mentions: change.mentions.as_ref().is_some_and(BTreeSet::is_empty),
+        mention_all: change.mention_all,
+        data: change.data.clone(),
+    }
+}
+
 pub(crate) const fn read_priority(priority: pb::Priority) -> Priority {
     match priority {
         pb::Priority::Normal => Priority::Normal,
@@ -128,6 +155,14 @@ pub(crate) const fn write_priority(priority: Priority) -> pb::Priority {
 }
 
 pub(crate) fn write_message(message: &Message) -> pb::Message {
+    match &message.body {
+        // The row of a message that was removed below level 5 holds more than its tombstone.
+        Body::Gone { how, by, at } => write_fields(&message.tombstone(*how, by.clone(), *at)),
+        Body::Content(_) => write_fields(message),
+    }
+}
+
+fn write_fields(message: &Message) -> pb::Message {
     let (content, gone) = match &message.body {
         Body::Content(content) => (Some(write(content)), None),
         Body::Gone { how, by, at } => {

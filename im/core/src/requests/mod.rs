@@ -6,6 +6,7 @@ mod accounts;
 mod binary;
 mod content;
 mod group;
+mod guard;
 pub mod output;
 pub mod parse;
 mod scheduled;
@@ -15,8 +16,9 @@ pub mod time;
 
 pub use accounts::{profile, read_platform, read_rules, write_account};
 pub use binary::read as read_binary;
-pub use content::{read as read_content, read_options};
+pub use content::{read as read_content, read_options, read_options_change, write_options_change};
 pub use group::{read_first_rules as read_group_rules, read_kind, read_role, write_plain};
+pub use guard::FrameGuard;
 pub use parse::read;
 use platform_http::Error;
 use proto::im::{

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use platform_http::Error;
 use proto::{
     im::{
-        command::{Action, ConversationAction, MessageAction, Send, SettingsChange},
+        command::{
+            Action, ConversationAction, MessageAction, OptionsChange, Seen, Send, SettingsChange,
+        },
         id::{ConversationId, Sequence},
         limit::PAGE_MAX,
         message::RemovalReason,
@@ -39,6 +41,8 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
         | Body::LiveJoin(_)
         | Body::LiveLeave(_)
         | Body::LiveSend(_)
+        | Body::LiveGiftsGet(_)
+        | Body::LiveEnvelopeClaim(_)
         | Body::LiveLike(_) => return Ok(None),
         Body::Send(_)
         | Body::Pull(_)
@@ -97,14 +101,25 @@ pub fn read(body: Body, asker: &RequestActor<'_>) -> Result<Option<ChatRequest>,
 fn message(body: Body, asker: &RequestActor<'_>) -> Read {
     Ok(match body {
         Body::Send(send) => {
+            let seen = send.seen;
             let send = read_send(send, asker)?;
             let about = send.conversation.to_string();
-            ChatRequest::change(Action::Send(Box::new(send))).about(about)
+            let mut action = Action::Send(Box::new(send));
+            if let Some(seen) = seen {
+                action = action.having_seen(Seen::UpTo(Sequence(seen)));
+            }
+            ChatRequest::change(action).about(about)
         }
         Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?).about(pull.conversation),
         Body::Edit(edit) => {
             let content = Box::new(content::read(edit.content)?);
-            on_message(&edit.conversation, edit.seq, MessageAction::Edit { content })?
+            let options = content::read_options_change(edit.options.unwrap_or_default())?;
+            let action = if options == OptionsChange::default() {
+                MessageAction::Edit { content }
+            } else {
+                MessageAction::EditWithOptions { content, options: Box::new(options) }
+            };
+            on_message(&edit.conversation, edit.seq, action)?
         }
         Body::Withdraw(withdraw) => {
             let how = match known("how", withdraw.how)? {

@@ -72,6 +72,7 @@ pub(super) fn write(thread: &ThreadView) -> pb::Thread {
         read: thread.read.0,
         unread: thread.unread,
         following: thread.following,
+        peer_read: thread.peer_read.0,
     }
 }
 

@@ -30,6 +30,7 @@ fn message(seq: u64) -> Item {
     let push = pb::MessagePush {
         conversation: "g:a".to_owned(),
         message: Some(pb::Message { seq, ..pb::Message::default() }),
+        sender_read: None,
     };
     let frame = Codec::Protobuf.push(Body::Message(push));
     Item::Message(frame, "g:a".parse().unwrap(), Sequence(seq))

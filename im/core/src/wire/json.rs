@@ -34,7 +34,7 @@ pub(super) fn frame(bytes: &[u8]) -> Result<pb::ClientFrame, DecodeError> {
     }
     let rid = number(&fields).unwrap_or_default();
     let body = pb::client_frame::Body::Batch(pb::ClientBatch { frames: good });
-    let rest = pb::ClientFrame { rid, body: Some(body) };
+    let rest = pb::ClientFrame { rid, body: Some(body), ..pb::ClientFrame::default() };
     if faults.is_empty() {
         return Ok(rest);
     }

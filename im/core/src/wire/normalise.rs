@@ -29,6 +29,7 @@ const NAMED_MAX: usize = 8;
 const DECIDING: &[(&str, &[&str])] = &[
     ("ContactRules", &["friends", "messages", "invitations"]),
     ("ContactRulesSet", &["rules"]),
+    ("EditOptions", &["mentions", "clearMentions", "mentionAll", "data"]),
     ("FriendAnswer", &["accept"]),
     ("FriendsImport", &["friends"]),
     ("GroupJoinAnswer", &["accept"]),
@@ -281,7 +282,8 @@ fn check_odd(
     fields: &Map<String, Value>,
     key: &str,
 ) -> Result<(), FieldError> {
-    if ONE_OF.contains(&message) && fields.keys().any(|field| field != "rid") {
+    let is_body = |field: &String| !["rid", "key", "asOf"].contains(&field.as_str());
+    if ONE_OF.contains(&message) && fields.keys().any(is_body) {
         return Ok(());
     }
     let mut absent = known.keys().filter(|field| !fields.contains_key(*field));

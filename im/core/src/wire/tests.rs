@@ -54,7 +54,7 @@ fn both_codecs_read_the_same_request() {
         seq: 9,
         thread: None,
     });
-    let frame = pb::ClientFrame { rid: 3, body: Some(body) };
+    let frame = pb::ClientFrame { rid: 3, body: Some(body), ..pb::ClientFrame::default() };
     assert_eq!(Codec::Protobuf.decode(&frame.encode_to_vec()), Ok(frame.clone()));
     let json = br#"{"rid":3,"read":{"conversation":"g:x","seq":9},"later":{"a":[1]}}"#;
     assert_eq!(Codec::Json.decode(json), Ok(frame));
@@ -127,7 +127,11 @@ fn what_other_languages_write_is_read() {
         Codec::Json.decode(frame.as_bytes()).unwrap_or_else(|error| panic!("{request}: {error:?}"))
     };
     let pull = pb::Pull { conversation: "g:x".to_owned(), from: 1, ..pb::Pull::default() };
-    let pull = pb::ClientFrame { rid: 7, body: Some(pb::client_frame::Body::Pull(pull)) };
+    let pull = pb::ClientFrame {
+        rid: 7,
+        body: Some(pb::client_frame::Body::Pull(pull)),
+        ..pb::ClientFrame::default()
+    };
     for fields in [
         r#""from":1.0"#,
         r#""from":"1","limit":null"#,

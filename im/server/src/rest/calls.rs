@@ -162,7 +162,9 @@ fn check_enabled(chat: &Chat) -> Result<(), Error> {
 }
 
 async fn send_message(chat: &Chat, caller: &ChatCaller, send: Send) -> Result<Sequence, Error> {
-    let command = im::Command { actor: caller.actor(), action: im::Action::Send(Box::new(send)) };
+    // A call can be started without a look at the conversation.
+    let action = im::Action::Send(Box::new(send)).having_seen(im::command::Seen::UpTo(Sequence(0)));
+    let command = im::Command { actor: caller.actor(), action };
     let Reply::Sent { seq, .. } = chat.change_reviewed(command, ReviewOptions::default()).await?
     else {
         return Err(Error::Internal);

@@ -127,7 +127,7 @@ async fn first_frame(chat: &Chat, pipe: &mut FrameSocket) -> Result<(u32, pb::Co
     };
     match timeout(patience, first).await {
         Ok(Incoming::Frame(frame)) => match *frame {
-            pb::ClientFrame { rid, body: Some(client_frame::Body::Connect(connect)) } => {
+            pb::ClientFrame { rid, body: Some(client_frame::Body::Connect(connect)), .. } => {
                 Ok((rid, connect))
             }
             _ => Err((Close::BadFrame, Some(Error::Malformed("the first frame is not connect")))),
@@ -235,6 +235,7 @@ fn connected(
             presence_subscriptions: number(im_core::hub::SUBSCRIPTIONS_MAX),
         }),
         token_expires_at,
+        feature_level: chat.shared.log.level().0.into(),
     }
 }
 

@@ -269,3 +269,16 @@ fn a_message_that_is_sent_again_with_its_cmid_is_one_message() {
         [ada, bob].iter().for_each(assert_unharmed);
     });
 }
+
+#[test]
+fn the_first_friend_group_can_be_renamed() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada] = online(&node, ["ada"]).await;
+        let number = ada.ok(json!({ "friendGroupSet": { "name": "Work" } })).await["number"].take();
+        ada.ok(json!({ "friendGroupSet": { "number": number, "name": "Office" } })).await;
+
+        let listed = ada.ok(json!({ "friendGroupList": {} })).await;
+        assert_eq!(listed["groups"], json!([{ "number": 1, "name": "Office" }]));
+    });
+}

@@ -89,3 +89,25 @@ fn threads_are_listed_read_and_followed_by_rest() {
         assert_eq!(refusal(prying).await, "ConversationNotFound");
     });
 }
+
+#[test]
+fn the_receipts_of_a_reply_follow_the_cursor_of_its_thread() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, bob] = online(&node, ["ada", "bob"]).await;
+        let talk = "c:ada:bob";
+        let root = ada.send(talk, "Lunch?").await["seq"].take();
+        let reply = bob.ok(send_with(talk, "Noon", json!({ "thread": root }))).await["seq"].take();
+        let receipts = json!({ "receiptsGet": { "conversation": talk, "seq": reply } });
+
+        ada.ok(json!({ "read": { "conversation": talk, "seq": reply } })).await;
+        assert_eq!(bob.ok(receipts.clone()).await, json!({ "delivered": ["ada"] }));
+        assert_eq!(ada.ok(json!({ "unreadGet": {} })).await, json!({ "threadUnread": "1" }));
+
+        ada.ok(json!({ "read": { "conversation": talk, "thread": root, "seq": reply } })).await;
+        assert_eq!(bob.ok(receipts).await, json!({ "read": ["ada"] }));
+        assert_eq!(bob.push("receipt", |push| push["thread"] == root).await["threadRead"], reply);
+        let thread = bob.ok(json!({ "threadGet": { "conversation": talk, "root": root } })).await;
+        assert_eq!(thread["peerRead"], reply);
+    });
+}

@@ -52,6 +52,13 @@ fn titles_and_bodies_follow_the_event_and_the_preview() {
 }
 
 #[test]
+fn a_reply_names_its_thread() {
+    let push = push(Action::Alert(Alert { thread: Some(3), ..alert() }));
+    assert_eq!(apns(&push, false).1["stoa"]["thread"], 3);
+    assert_eq!(fcm_message(&push)["data"]["thread"], "3");
+}
+
+#[test]
 fn without_a_preview_apple_and_google_learn_no_name() {
     let push = Notification { preview: Preview::None, ..push(Action::Alert(alert())) };
     let google =

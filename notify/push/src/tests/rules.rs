@@ -71,6 +71,7 @@ fn a_reply_is_pushed_to_followers_and_withdrawn_when_its_thread_is_read() {
     world.change("bob", TEAM, ConversationAction::FollowThread { root, on: true });
     world.send_with("ada", TEAM, "heard", reply);
     assert_eq!(world.pass(5), ["alert Message heard"]);
+    assert_eq!(world.accepted[0].action.alert().unwrap().thread, Some(root.0));
 
     world.change("bob", TEAM, ConversationAction::ReadThread { root, seq: Sequence(3) });
     assert_eq!(world.pass(5), ["withdraw"]);

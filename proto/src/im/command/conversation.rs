@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     im::{
-        id::{ClientKey, ConversationId, Sequence},
+        id::{ClientKey, ConversationId, Sequence, UserId},
         message::{Content, MessageOptions, RemovalReason},
         reject::Reject,
     },
@@ -66,6 +66,41 @@ pub enum MessageAction {
         /// Whether it is on.
         on: bool,
     },
+    /// As `Edit`, and changes its options too.
+    EditWithOptions {
+        /// The new content.
+        content: Box<Content>,
+        /// The options that change.
+        options: Box<OptionsChange>,
+    },
+}
+
+/// The options of a message that an edit changes. Fields that are `None` stay.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OptionsChange {
+    /// The mentioned users.
+    pub mentions: Option<BTreeSet<UserId>>,
+    /// Whether it mentions all members.
+    pub mention_all: Option<bool>,
+    /// The application's data.
+    pub data: Option<String>,
+}
+
+impl OptionsChange {
+    /// The options after the change.
+    #[must_use]
+    pub fn applied_to(&self, mut options: MessageOptions) -> MessageOptions {
+        if let Some(users) = &self.mentions {
+            options.mentions.users.clone_from(users);
+        }
+        if let Some(all) = self.mention_all {
+            options.mentions.all = all;
+        }
+        if let Some(data) = &self.data {
+            options.data.clone_from(data);
+        }
+        options
+    }
 }
 
 /// An action on what the acting user keeps of a conversation.

@@ -88,7 +88,7 @@ fn check_cursors(
     hold(Rule::Cursors, in_order, at)?;
     let after = messages.iter().filter(|message| message.seq > member.read);
     let counting = after.filter(|message| head.counts && message.may_count());
-    // The user's own scheduled messages are in the count; queries take them off.
+    // Own messages that the cursor did not follow are in the count; queries take them off.
     let others = counting.filter(|message| {
         message.sender.as_ref() != Some(user)
             || view.get(key::sent_later(conversation, user, message.seq).bytes()).is_some()

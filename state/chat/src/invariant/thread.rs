@@ -33,8 +33,10 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
     for (place @ (conversation, root), replies) in &replies {
         // The rows of a dismissed group wait for housekeeping.
         let Some(head) = tx::read(view, &key::head(conversation)) else { continue };
-        let holds =
-            threads.get(place).is_some_and(|thread| agrees(view, place, &head, thread, replies));
+        let holds = match threads.get(place) {
+            Some(thread) => agrees(view, place, &head, thread, replies),
+            None => *root < head.first && replies.iter().all(|reply| thread::is_removed(reply)),
+        };
         hold(Rule::Threads, holds, || key::thread(conversation, *root).into_bytes())?;
     }
 
@@ -54,21 +56,27 @@ fn agrees(
     thread: &Thread,
     replies: &[&Message],
 ) -> bool {
-    let Some((summary, last)) = thread.summary.as_ref().zip(replies.last()) else {
-        return *thread == Thread::default() && replies.is_empty() && *root >= head.first;
+    let counted_before =
+        |reply: &Message| tx::read(view, &key::reply(conversation, *root, reply.seq));
+    let listed: Vec<_> = replies.iter().filter(|reply| counted_before(reply).is_some()).collect();
+    let is_summed_up = match (&thread.summary, listed.last()) {
+        (Some(summary), Some(last)) => {
+            summary.last_seq == last.seq
+                && summary.last_at == last.at
+                && last.sender.as_ref() == Some(&summary.last_sender)
+                && summary.replies as usize >= listed.len()
+                && tx::read(view, &key::thread_order(conversation, last.seq)) == Some(*root)
+        }
+        (None, None) => *root >= head.first && thread.counted <= replies.len() as u64,
+        (Some(_), None) | (None, Some(_)) => false,
     };
-    let is_summed_up = summary.last_seq == last.seq
-        && summary.last_at == last.at
-        && last.sender.as_ref() == Some(&summary.last_sender)
-        && summary.replies as usize >= replies.len()
-        && tx::read(view, &key::thread_order(conversation, last.seq)) == Some(*root);
 
     let mut counted = thread.counted;
     let are_counted = replies.iter().rev().all(|reply| {
         let counts = thread::is_counted(head, &reply.options);
         counted = counted.wrapping_sub(counts.into());
         let is_gone = counts && matches!(reply.body, Body::Gone { .. });
-        tx::read(view, &key::reply(conversation, *root, reply.seq)) == Some(counted)
+        counted_before(reply).map_or_else(|| thread::is_removed(reply), |before| before == counted)
             && tx::read(view, &key::reply_gone(conversation, *root, reply.seq)).is_some() == is_gone
     });
     is_summed_up && are_counted

@@ -67,7 +67,13 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             reader.only(user)?;
             let member = reader.read(&key::member(conversation, user));
             let member = member.ok_or(Reject::ConversationNotFound)?;
-            Ok(Answer::Mentions(mentions(reader, user, conversation, &member, PAGE_MAX)))
+            let mut found = mentions(reader, user, conversation, &member, PAGE_MAX);
+            if conversation.group().is_some() {
+                found.extend(VisibleThreads::read(reader, user, conversation)?.mentions());
+            }
+            found.sort_unstable();
+            found.truncate(PAGE_MAX);
+            Ok(Answer::Mentions(found))
         }
         _ => Err(Reject::NotPermitted),
     }
@@ -106,7 +112,7 @@ fn unread(
 }
 
 /// Messages in a range that are not unread for this user alone: hidden ones, and its own that
-/// were scheduled.
+/// the cursor did not follow.
 pub(super) fn exempt(
     reader: &Reader<'_>,
     user: &UserId,
@@ -182,8 +188,7 @@ pub(super) fn view(
         mentioned,
         first_visible,
         active_at: active_at(&head, &own),
-        // A reply revises its root, so most conversations need no look at cursors.
-        thread_unread: if head.revision == 0 { 0 } else { threads.followed_unread() },
+        thread_unread: thread_unread(&head, &threads),
         head,
         own,
         member,
@@ -249,7 +254,12 @@ fn list(
 
 fn unread_total(reader: &Reader<'_>, user: &UserId) -> UnreadTotal {
     let mut total = UnreadTotal::default();
+    let has_threads = reader.read(&key::thread_cursor_count(user)).is_some();
     for (conversation, own) in own_rows(reader, user) {
+        if has_threads {
+            total.thread_unread += thread_share(reader, user, &conversation, &own).unwrap_or(0);
+        }
+
         let unread = unread_share(reader, user, &conversation, &own).unwrap_or_default();
         if unread.messages == 0 {
             continue;
@@ -259,6 +269,24 @@ fn unread_total(reader: &Reader<'_>, user: &UserId) -> UnreadTotal {
         total.badge += unread.badge(reader.at);
     }
     total
+}
+
+/// The unread replies that a conversation adds to the total; `None` if it has ended or is unlisted.
+fn thread_share(
+    reader: &Reader<'_>,
+    user: &UserId,
+    conversation: &ConversationId,
+    own: &UserConversation,
+) -> Option<u64> {
+    let head = reader.read(&key::head(conversation)).filter(|head| is_listed(head, own))?;
+    let member = reader.read(&key::member(conversation, user))?;
+    let first = first_visible(&head, &member, own);
+    Some(thread_unread(&head, &VisibleThreads::new(reader, user, conversation, first)))
+}
+
+fn thread_unread(head: &Head, threads: &VisibleThreads<'_>) -> u64 {
+    // A reply revises its root, so most conversations need no look at cursors.
+    if head.revision == 0 { 0 } else { threads.followed_unread() }
 }
 
 /// `None` if the conversation has ended.
@@ -275,7 +303,7 @@ pub(super) fn unread_share(
     Some(Unread { messages, muted_until: own.settings.muted_until })
 }
 
-/// Messages after the read cursor that mention the user or all members, except from blocked users.
+/// Messages outside threads, after the read cursor, that mention the user.
 fn mentions(
     reader: &Reader<'_>,
     user: &UserId,
@@ -297,13 +325,26 @@ fn mentions(
     }
     found.sort_unstable();
     found.dedup();
-    let stands = |seq: &Sequence| {
-        let message: Option<Message> = reader.read(&key::message(conversation, *seq));
-        message.is_some_and(|message| {
-            let is_ignored = |sender: &UserId| sender == user || reader.has_blocked(user, sender);
-            matches!(message.body, Body::Content(_))
-                && !message.sender.as_ref().is_some_and(is_ignored)
-        })
-    };
-    found.into_iter().filter(stands).take(limit).collect()
+    found
+        .into_iter()
+        .filter(|seq| is_mention(reader, user, conversation, *seq))
+        .take(limit)
+        .collect()
+}
+
+/// Whether a message names the user or all members, and is neither gone, hidden, the user's own,
+/// nor from somebody whom the user has blocked.
+pub(super) fn is_mention(
+    reader: &Reader<'_>,
+    user: &UserId,
+    conversation: &ConversationId,
+    seq: Sequence,
+) -> bool {
+    let Some(message) = reader.read(&key::message(conversation, seq)) else { return false };
+    let mentions = &message.options.mentions;
+    let is_ignored = |sender: &UserId| sender == user || reader.has_blocked(user, sender);
+    (mentions.all || mentions.users.contains(user))
+        && matches!(message.body, Body::Content(_))
+        && !message.sender.as_ref().is_some_and(is_ignored)
+        && reader.read(&key::hidden(user, conversation, seq)).is_none()
 }

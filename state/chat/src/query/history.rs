@@ -17,7 +17,7 @@ use super::{Reader, details};
 use crate::{
     conversation::first_visible,
     key::{self, Key, Rest, table},
-    tx,
+    thread_cursor, tx,
 };
 
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
@@ -258,7 +258,8 @@ impl<'a> VisibleRange<'a> {
         self.reader.users(&of_message.text(reaction).bytes(), page)
     }
 
-    /// Computed from cursors: no row is written per message read.
+    /// Computed from cursors, for a reply from those of its thread: no row is written per message
+    /// read.
     fn receipts(&self, seq: Sequence) -> Result<Receipts, Reject> {
         let message = self.message(seq)?;
         if self.head.members > RECEIPT_MEMBERS_MAX {
@@ -273,7 +274,10 @@ impl<'a> VisibleRange<'a> {
             if message.sender.as_ref() == Some(&user) || member.visible_from > seq {
                 continue;
             }
-            let list = if member.read >= seq {
+            let in_thread =
+                |root| thread_cursor::read_up_to(self.reader.view, &user, self.conversation, root);
+            let read = message.options.thread.map_or(member.read, in_thread);
+            let list = if read >= seq {
                 &mut receipts.read
             } else if member.delivered >= seq {
                 &mut receipts.delivered

@@ -15,7 +15,7 @@ use proto::{
 
 use super::{
     Reader,
-    conversation::{exempt, sequences},
+    conversation::{exempt, is_mention, sequences},
     details,
 };
 use crate::{
@@ -25,6 +25,9 @@ use crate::{
     thread_cursor::{self, ThreadCursor},
     tx,
 };
+
+/// Most unread replies of a conversation that are searched for mentions, the newest threads first.
+const REPLIES_SEARCHED_MAX: usize = 2_000;
 
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
     match ask {
@@ -159,7 +162,10 @@ impl<'a> VisibleThreads<'a> {
         if let Some(message) = &mut message {
             details::add(reader.view, Some(user), conversation, message);
         }
+        let peer = conversation.pair().and_then(|pair| pair.other(user));
+        let read_by = |peer| thread_cursor::read_up_to(reader.view, peer, conversation, root);
         Ok(ThreadView {
+            peer_read: peer.map_or(Sequence(0), read_by),
             conversation: conversation.clone(),
             root,
             message,
@@ -180,6 +186,27 @@ impl<'a> VisibleThreads<'a> {
             Some(self.unread(root, &thread, cursor.read))
         });
         unread.sum()
+    }
+
+    /// The unread replies in followed threads that mention the user.
+    pub(super) fn mentions(&self) -> Vec<Sequence> {
+        let Self { reader, user, conversation, first, .. } = *self;
+        let mut unread: Vec<Sequence> = Vec::new();
+        let cursors = thread_cursor::in_conversation(reader.view, user, conversation);
+        for (root, cursor) in cursors.into_iter().rev().filter(|(_, cursor)| cursor.following) {
+            let prefix = key::in_thread(table::REPLY, conversation, root).bytes();
+            let start = key::reply(conversation, root, cursor.read.next().max(first)).into_bytes();
+            reader.view.scan(&start, &after_prefix(&prefix), Direction::Up, &mut |key, _| {
+                if unread.len() >= REPLIES_SEARCHED_MAX {
+                    return ScanControl::Stop;
+                }
+                unread.extend(Rest::of(key, &prefix).sequence());
+                ScanControl::Continue
+            });
+        }
+
+        unread.retain(|seq| is_mention(reader, user, conversation, *seq));
+        unread
     }
 
     /// The threads with the newest replies, from where a page begins.

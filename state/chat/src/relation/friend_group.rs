@@ -1,11 +1,14 @@
 //! Friend groups of a user. Friend rows store group numbers; numbers of removed groups are ignored.
 
-use proto::im::{
-    Entity, Reject, Reply, UserId,
-    command::FriendGroupAction,
-    limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
-    reject::{LimitKind, Part},
-    relation::FriendGroups,
+use proto::{
+    im::{
+        Entity, Reject, Reply, UserId,
+        command::FriendGroupAction,
+        limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
+        reject::{LimitKind, Part},
+        relation::FriendGroups,
+    },
+    level::Level,
 };
 
 use crate::{actor::VerifiedActor, check, key, tx::Tx};
@@ -20,7 +23,7 @@ pub(crate) fn act(
     let before: FriendGroups = tx.read(&key::friend_groups(user)).unwrap_or_default();
     let mut groups = before.clone();
     let number = match action {
-        FriendGroupAction::Create { name } => create(&mut groups, name)?,
+        FriendGroupAction::Create { name } => create(&mut groups, name, tx.level)?,
         FriendGroupAction::Rename { number, name } => {
             check::filled(Part::Name, name.len(), LABEL_BYTES_MAX)?;
             let place = groups.names.get_mut(number).ok_or(Reject::FriendGroupNotFound)?;
@@ -36,14 +39,15 @@ pub(crate) fn act(
     Ok(Reply::FriendGroup(number))
 }
 
-fn create(groups: &mut FriendGroups, name: &str) -> Result<u16, Reject> {
+fn create(groups: &mut FriendGroups, name: &str, level: Level) -> Result<u16, Reject> {
     check::filled(Part::Name, name.len(), LABEL_BYTES_MAX)?;
     let known = groups.names.iter().find(|(_, known)| *known == name);
     if let Some((number, _)) = known {
         return Ok(*number);
     }
     check::at_most(LimitKind::FriendGroups, groups.names.len() + 1, FRIEND_GROUPS_MAX)?;
-    let number = groups.next;
+    // On the wire, the number 0 looks like none.
+    let number = if level >= Level::RELEASE_0_4 { groups.next.max(1) } else { groups.next };
     let full = Reject::TooMany { what: LimitKind::FriendGroups, limit: u16::MAX.into() };
     groups.next = number.checked_add(1).ok_or(full)?;
     groups.names.insert(number, name.into());

@@ -176,7 +176,7 @@ fn what_can_no_longer_be_read_is_not_unread() {
     world.later(2_000);
     world.keep_house();
     assert_eq!(world.unread("bob", &talk), 2);
-    let total = UnreadTotal { messages: 2, badge: 2, conversations: 1 };
+    let total = UnreadTotal { messages: 2, badge: 2, conversations: 1, thread_unread: 0 };
     assert_eq!(world.ask(Some("bob"), QueryKind::Unread(user("bob"))), Ok(Answer::Unread(total)));
     world.read("bob", &talk, 4);
     assert_eq!(world.unread("bob", &talk), 1);
@@ -251,6 +251,6 @@ fn the_badge_leaves_muted_conversations_out() {
     let change = SettingsChange { muted_until, ..SettingsChange::default() };
     let action = ConversationAction::Update(Box::new(change));
     world.on_conversation("ada", &between("ada", "bob"), action).unwrap();
-    let total = UnreadTotal { messages: 2, badge: 1, conversations: 2 };
+    let total = UnreadTotal { messages: 2, badge: 1, conversations: 2, thread_unread: 0 };
     assert_eq!(world.ask(Some("ada"), QueryKind::Unread(user("ada"))), Ok(Answer::Unread(total)));
 }

@@ -62,6 +62,23 @@ fn it_is_sent_once_at_its_time_even_if_it_is_scheduled_again() {
 }
 
 #[test]
+fn one_that_has_been_sent_can_be_neither_cancelled_nor_replaced() {
+    let mut world = World::of(["ada", "bob", "cyd"]);
+    schedule(&mut world, message(1, "I quit"), NOON).unwrap();
+    run_until(&mut world, NOON);
+
+    let elsewhere = Send { conversation: between("ada", "cyd"), ..*message(1, "I quit") };
+    for action in [
+        Action::CancelScheduled(key(1)),
+        Action::Schedule { send: message(1, "can we talk?"), at: NOON },
+        Action::Schedule { send: message(1, "I quit"), at: NOON + Duration::from_secs(60) },
+        Action::Schedule { send: Box::new(elsewhere), at: NOON },
+    ] {
+        assert_eq!(world.act(by("ada"), action), Err(Reject::AlreadySent));
+    }
+}
+
+#[test]
 fn it_reads_nothing_for_its_sender_and_is_not_unread_there() {
     let mut world = World::of(["ada", "bob"]);
     schedule(&mut world, message(1, "later"), NOON).unwrap();

@@ -125,7 +125,11 @@ impl World {
     }
 
     fn recall(&mut self, seq: u64) {
-        self.change(seq, MessageAction::Withdraw { how: RemovalReason::Recalled });
+        let message = state_chat::ChatRows(&self.replica.rows).message(&private(), Sequence(seq));
+        let sender = message.and_then(|message| message.sender).unwrap();
+        let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
+        let recall = Action::Message { conversation: private(), seq: Sequence(seq), action };
+        self.chat(Some(sender.as_str()), recall);
     }
 
     fn set_avatar(&mut self, name: &str, avatar: &str) {
@@ -248,6 +252,18 @@ fn a_forwarded_file_stays_until_its_last_message_is_recalled() {
     assert_eq!(world.references(ONE), Some(1));
     world.recall(2);
     world.check_ends();
+}
+
+#[test]
+fn a_moderator_deletes_a_file_with_the_last_message_that_holds_it() {
+    let mut world = World::with_file();
+    world.send("ada", private(), content(ONE), None);
+    world.send("bob", private(), content(ONE), None);
+
+    world.change(1, MessageAction::Withdraw { how: RemovalReason::Deleted });
+    assert_eq!(world.references(ONE), Some(1));
+    world.change(2, MessageAction::Withdraw { how: RemovalReason::Deleted });
+    assert_eq!(tombstone(&world.replica.rows, ONE), Some(Tombstone::Deleted));
 }
 
 #[test]

@@ -4,16 +4,17 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
 use platform_http::rate_limit::SocketPermit;
-use proto::{error::ErrorCode, level::Level};
+use proto::{error::ErrorCode, level::Level, time::LogTime};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
+mod gifts;
 mod node_request;
 mod soft_state;
 
 use im_core::{
     node_api::InFlight,
-    requests::{self, output},
+    requests::{self, FrameGuard, output},
     resume_buffer::{Close, ResumeBuffer},
     wire::{
         PartialFrame,
@@ -22,16 +23,14 @@ use im_core::{
 };
 use platform_http::{Error, rate_limit::TokenBucket};
 
-use self::node_request::{
-    NodeRequest, ResponseFuture, answering, asking, final_on_full_disk, querying,
-};
+use self::node_request::{NodeRequest, ResponseFuture, asking, start};
 use super::{
     connect::Connected,
     frame_socket::{FrameSocket, Incoming},
     guest::Guest,
     user_of,
 };
-use crate::{Limits, chat::Chat, review::ReviewOptions};
+use crate::{Limits, chat::Chat};
 
 /// Frames in one batch of a client.
 pub(super) const BATCH_FRAMES_MAX: usize = 64;
@@ -46,6 +45,7 @@ pub(super) struct ChatConnection {
     mailbox: Arc<ResumeBuffer>,
     /// Which of the session's sockets this is.
     socket: u64,
+    opened_at: LogTime,
     answers: Answers,
     limits: Arc<Limits>,
     rates: ClientLimits,
@@ -80,6 +80,7 @@ impl ChatConnection {
         let expires_at = instant_of(&chat, now, expires_at_s);
         let answers = FuturesUnordered::new();
         Self {
+            opened_at: chat.shared.clock.now(),
             chat,
             pipe,
             mailbox,
@@ -259,20 +260,26 @@ impl ChatConnection {
     }
 
     fn on_send(&mut self, frame: pb::ClientFrame) -> Result<(), Close> {
-        let pb::ClientFrame { rid, body } = frame;
-        let sent = body.ok_or(Error::Internal).and_then(|body| self.send(rid, body));
+        let rid = frame.rid;
+        let sent = self.send(frame);
         self.on_result(rid, sent.map(|()| None))
     }
 
-    fn send(&mut self, rid: u32, body: Body) -> Result<(), Error> {
+    fn send(&mut self, frame: pb::ClientFrame) -> Result<(), Error> {
+        let pb::ClientFrame { rid, key, as_of, body } = frame;
+        let body = body.ok_or(Error::Internal)?;
         self.admit(Some(&body))?;
         if self.guest.is_some() {
             return Err(Error::GrantMissing("im"));
         }
-        let asking = asking(&self.chat, &self.mailbox, body)?;
-        let NodeRequest { change: Some(change), then: None, about } = asking else {
+        let guard = FrameGuard::read(&key, as_of)?;
+        let asking = asking(&self.chat, &self.mailbox, self.opened_at, guard, body)?;
+        let NodeRequest { change: Some(mut change), then: None, about } = asking else {
             return Err(Error::Internal);
         };
+        if !self.chat.has_guards() {
+            change.action = change.action.split_guard().1;
+        }
         let asked = || InFlight::new(&self.mailbox, (self.socket, rid), about);
         self.chat.change_now(change, asked)
     }
@@ -294,13 +301,15 @@ impl ChatConnection {
 
     /// One request. Refusals are answers; only those who do not stop are closed.
     async fn on_request(&mut self, frame: pb::ClientFrame) -> Result<(), Close> {
-        let pb::ClientFrame { rid, body } = frame;
+        let pb::ClientFrame { rid, key, as_of, body } = frame;
         let result = match body {
             None => Err(Error::Unsupported("a frame without a known body")),
-            Some(body) => match self.admit(Some(&body)) {
-                Ok(()) => self.serve(rid, body).await,
-                Err(error) => Err(error),
-            },
+            Some(body) => {
+                match self.admit(Some(&body)).and_then(|()| FrameGuard::read(&key, as_of)) {
+                    Ok(guard) => self.serve(rid, guard, body).await,
+                    Err(error) => Err(error),
+                }
+            }
         };
         self.on_result(rid, result)
     }
@@ -337,7 +346,7 @@ impl ChatConnection {
         let ClientLimits { frames, sends, pulls, refused } = &mut self.rates;
         frames.take(now, limits.frames_per_second, limits.frames_burst).map_err(limited)?;
         match body {
-            Some(Body::Send(_) | Body::Schedule(_)) => {
+            Some(Body::Send(_) | Body::Schedule(_) | Body::LiveEnvelopeClaim(_)) => {
                 sends.take(now, limits.sends_per_second, limits.sends_burst).map_err(limited)?;
             }
             Some(
@@ -347,6 +356,7 @@ impl ChatConnection {
                 | Body::ConversationList(_)
                 | Body::ThreadList(_)
                 | Body::ScheduledList(_)
+                | Body::LiveGiftsGet(_)
                 | Body::Search(_),
             ) => {
                 pulls.take(now, limits.pulls_per_second, limits.pulls_burst).map_err(limited)?;
@@ -365,7 +375,12 @@ impl ChatConnection {
     }
 
     /// Serves a request: the answer, if it is there at once.
-    async fn serve(&mut self, rid: u32, body: Body) -> Result<Option<ServerBody>, Error> {
+    async fn serve(
+        &mut self,
+        rid: u32,
+        guard: FrameGuard,
+        body: Body,
+    ) -> Result<Option<ServerBody>, Error> {
         // These read replicated state, and later requests depend on them, so the session waits.
         // Queries catch up beside it, and commands are checked in the log.
         if matches!(body, Body::Renew(_) | Body::LiveJoin(_) | Body::PresenceSubscribe(_)) {
@@ -392,9 +407,11 @@ impl ChatConnection {
                     .await?;
                 Ok(None)
             }
-            Body::LiveLeave(_) | Body::LiveSend(_) | Body::LiveLike(_) => {
-                self.serve_live(rid, body)
-            }
+            Body::LiveLeave(_)
+            | Body::LiveSend(_)
+            | Body::LiveLike(_)
+            | Body::LiveGiftsGet(_)
+            | Body::LiveEnvelopeClaim(_) => self.serve_live(rid, body),
             // A guest may use only its room's live chat.
             _ if self.guest.is_some() => Err(Error::GrantMissing("im")),
             Body::Typing(typing) => {
@@ -409,18 +426,8 @@ impl ChatConnection {
                     .map(Some)
             }
             other => {
-                let is_send = matches!(other, Body::Send(_));
-                let NodeRequest { change, then, about } = asking(&self.chat, &self.mailbox, other)?;
-                let answer = match (change, then) {
-                    (Some(change), then) => {
-                        let options = ReviewOptions::default();
-                        let pending = self.chat.start_reviewed(change, options).await?;
-                        let answer = answering(&self.chat, rid, pending, then, about);
-                        if is_send { answer } else { final_on_full_disk(answer) }
-                    }
-                    (None, Some(query)) => querying(&self.chat, rid, query, about),
-                    (None, None) => return Err(Error::Internal),
-                };
+                let request = asking(&self.chat, &self.mailbox, self.opened_at, guard, other)?;
+                let answer = start(&self.chat, rid, request).await?;
                 self.answers.push(answer);
                 Ok(None)
             }

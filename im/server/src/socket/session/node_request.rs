@@ -2,7 +2,7 @@
 
 use futures_util::future::BoxFuture;
 use im_core::{
-    requests::{self, ChatRequest, RequestActor, output},
+    requests::{self, ChatRequest, FrameGuard, RequestActor, output},
     resume_buffer::ResumeBuffer,
     wire::{
         Codec,
@@ -12,10 +12,14 @@ use im_core::{
 use platform_http::Error;
 use proto::{
     error::ErrorCode,
-    im::{Command, Query, command::Actor},
+    im::{Action, Command, Query, command::Actor},
+    time::LogTime,
 };
 
-use crate::chat::{Chat, Pending};
+use crate::{
+    chat::{Chat, Pending},
+    review::ReviewOptions,
+};
 
 pub(super) type ResponseFuture = BoxFuture<'static, (u32, ServerBody)>;
 
@@ -29,16 +33,20 @@ pub(super) struct NodeRequest {
 pub(super) fn asking(
     chat: &Chat,
     mailbox: &ResumeBuffer,
+    opened_at: LogTime,
+    guard: FrameGuard,
     body: Body,
 ) -> Result<NodeRequest, Error> {
     let owner = &mailbox.owner;
-    let key = chat.mint.key(chat.shared.clock.now());
+    // The id of a new group is made of it, and must be the same in a repetition.
+    let key = guard.key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now()));
     let asker = RequestActor { user: &owner.user, key };
     let asked = match mailbox.codec {
         Codec::Protobuf => requests::read_binary(body, &asker)?,
         Codec::Json => requests::read(body, &asker)?,
     };
-    let ChatRequest { action, ask, about } = asked.ok_or(Error::Unsupported("this request"))?;
+    let asked = asked.ok_or(Error::Unsupported("this request"))?;
+    let ChatRequest { action, ask, about } = asked.on_socket_since(opened_at).guarded(guard);
     let (user, session, epoch) = (owner.user.clone(), owner.login, owner.epoch);
     let change = action.map(|action| {
         let actor = Actor::User { user, session, epoch };
@@ -48,8 +56,27 @@ pub(super) fn asking(
     Ok(NodeRequest { change, then, about })
 }
 
+/// Starts a change or a query, and returns its answer to come.
+pub(super) async fn start(
+    chat: &Chat,
+    rid: u32,
+    request: NodeRequest,
+) -> Result<ResponseFuture, Error> {
+    let NodeRequest { change, then, about } = request;
+    match (change, then) {
+        (Some(change), then) => {
+            let is_send = matches!(change.action.unguarded(), Action::Send(_));
+            let pending = chat.start_reviewed(change, ReviewOptions::default()).await?;
+            let answer = answering(chat, rid, pending, then, about);
+            Ok(if is_send { answer } else { final_on_full_disk(answer) })
+        }
+        (None, Some(query)) => Ok(querying(chat, rid, query, about)),
+        (None, None) => Err(Error::Internal),
+    }
+}
+
 /// The answer to what was put into the node's queue. Changes of a session keep their order.
-pub(super) fn answering(
+fn answering(
     chat: &Chat,
     rid: u32,
     pending: Pending,
@@ -71,7 +98,7 @@ pub(super) fn answering(
 
 /// The answer to a query, with all that any node has acknowledged before it. A query that follows a
 /// change needs no catching up, because the change was applied here.
-pub(super) fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> ResponseFuture {
+fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> ResponseFuture {
     let chat = chat.clone();
     let answer = async move {
         chat.catch_up().await?;
@@ -83,7 +110,7 @@ pub(super) fn querying(chat: &Chat, rid: u32, query: Query, about: String) -> Re
 
 /// Takes the retry from a refusal for full disks. Clients repeat a request ahead of their later
 /// ones, which would hold up those that free space. Only messages wait apart, in an outbox.
-pub(super) fn final_on_full_disk(answer: ResponseFuture) -> ResponseFuture {
+fn final_on_full_disk(answer: ResponseFuture) -> ResponseFuture {
     Box::pin(async move {
         let (rid, mut body) = answer.await;
         if let ServerBody::Error(error) = &mut body
@@ -95,7 +122,7 @@ pub(super) fn final_on_full_disk(answer: ResponseFuture) -> ResponseFuture {
     })
 }
 
-fn response(result: Result<ServerBody, Error>) -> ServerBody {
+pub(super) fn response(result: Result<ServerBody, Error>) -> ServerBody {
     result.unwrap_or_else(|error| ServerBody::Error(output::error(&error)))
 }
 
