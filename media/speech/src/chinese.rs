@@ -81,6 +81,11 @@ impl Script {
         written
     }
 
+    /// Whether a name that was written in Simplified is the same in this script.
+    pub(crate) fn has_name(self, name: &str) -> bool {
+        self.has_all_of(name, IN_NAMES)
+    }
+
     /// Whether this script has all letters of a text, if the `shared` ones count as Traditional.
     fn has_all_of(self, text: &str, shared: &str) -> bool {
         let mut letters = text.matches(|letter: char| !shared.contains(letter));
@@ -151,6 +156,7 @@ mod tests {
 
         let written = Script::Traditional.write("范先生的头发", &["", "头发", "范先生"]);
         assert_eq!(written, "范先生的頭髮");
+        assert_eq!(["范先生", "后台"].map(|it| Script::Traditional.has_name(it)), [true, false]);
     }
 
     #[test]

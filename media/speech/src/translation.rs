@@ -70,8 +70,7 @@ impl<M: LanguageModel> Translator<'_, M> {
             )));
         }
         if let Some(script) = Script::of(target) {
-            let given = self.glossary.iter().flat_map(|entry| entry.translations.values());
-            let terms: Vec<_> = given.chain(self.vocabulary).map(String::as_str).collect();
+            let terms = self.terms_in(script, &original.language);
             translated.iter_mut().for_each(|text| *text = script.write(text, &terms));
         }
 
@@ -84,6 +83,18 @@ impl<M: LanguageModel> Translator<'_, M> {
             language: if is_bilingual { format!("{target}-x-{source}") } else { target.into() },
             duration: original.duration,
         })
+    }
+
+    /// The terms of glossary and vocabulary that the user has written in the target's script.
+    fn terms_in(&self, script: Script, source: &str) -> Vec<&str> {
+        let is_in_script =
+            |tag: &str| language::any_tag(tag).is_some_and(|tag| Script::of(&tag) == Some(script));
+        let translations = self.glossary.iter().flat_map(|entry| &entry.translations);
+        let given = translations.filter(|(tag, _)| is_in_script(tag)).map(|(_, term)| term);
+
+        let is_simplified = Script::of(source) == Some(Script::Simplified);
+        let own = self.vocabulary.iter().filter(|term| !is_simplified || script.has_name(term));
+        given.chain(own).map(String::as_str).collect()
     }
 
     /// One text for each cue of the batch; `None`: the model gives anything else.

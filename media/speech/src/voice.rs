@@ -113,9 +113,10 @@ impl Voice {
 
     /// Whether some part of a batch is speech beyond doubt.
     pub(crate) fn is_clear_in(&self, batch: &Batch) -> bool {
-        batch.windows(WINDOW_MS).any(|window| {
-            self.glides(&window) * 1_000 >= CLEAR_GLIDES_PER_S * window.duration_ms() as usize
-        })
+        // A short last window counts as a whole one, so that a few frames prove nothing.
+        let window_ms = WINDOW_MS.min(batch.duration_ms()) as usize;
+        let is_clear = |window| self.glides(&window) * 1_000 >= CLEAR_GLIDES_PER_S * window_ms;
+        batch.windows(WINDOW_MS).any(is_clear)
     }
 
     /// Moves a segment of a batch that is too long for its words to where the voice is. Whisper
