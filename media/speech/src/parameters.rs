@@ -185,6 +185,11 @@ pub(crate) fn prompt(vocabulary: &[String], glossary: &[GlossaryEntry]) -> Strin
         }
         prompt = longer;
     }
+
+    // Whisper continues an open list, and writes further terms in place of what is said.
+    if !prompt.is_empty() && !text::ends_sentence(&prompt) {
+        prompt.push(if prompt.ends_with(text::is_ideographic) { '。' } else { '.' });
+    }
     prompt
 }
 
@@ -232,12 +237,12 @@ fn check_transcript(
             .map(|given| language::any_tag(given).ok_or_else(|| no_tag("language")))
             .transpose()?;
     }
-    let prompt = prompt(vocabulary, &[]);
-    if text::length(&prompt) > VOCABULARY_CHARACTERS_MAX {
+    let terms = vocabulary.join(", ");
+    if text::length(&terms) > VOCABULARY_CHARACTERS_MAX {
         let cause = format!("it has more than {VOCABULARY_CHARACTERS_MAX} characters in all");
         return Err(FieldError::new("vocabulary", cause));
     }
-    if prompt.contains(char::is_control) {
+    if terms.contains(char::is_control) {
         return Err(FieldError::new("vocabulary", "a term has a line break or control character"));
     }
     Ok(())
@@ -263,7 +268,18 @@ mod tests {
     use media_model::json;
     use serde_json::json;
 
-    use super::{check, check_summary};
+    use super::{GlossaryEntry, VOCABULARY_CHARACTERS_MAX, check, check_summary, prompt};
+
+    #[test]
+    fn the_prompt_is_a_closed_sentence_whose_stop_costs_no_term() {
+        let glossary: Vec<GlossaryEntry> = json::read(&json!([{"term": "kubectl"}])).unwrap();
+        assert_eq!(prompt(&["Stoa".into()], &glossary), "Stoa, kubectl.");
+        assert_eq!(["Inc.", "码头"].map(|term| prompt(&[term.into()], &[])), ["Inc.", "码头。"]);
+        assert_eq!(prompt(&[], &[]), "");
+
+        let full = json!({"vocabulary": ["a".repeat(VOCABULARY_CHARACTERS_MAX)]});
+        assert_eq!(check(&json::read(&full).unwrap()), Ok(()));
+    }
 
     #[test]
     fn wrong_parameters_are_refused_by_their_field() {

@@ -43,8 +43,15 @@ const SCRIPTS: [(&str, char, &str); 23] = [
     ("Telu", 'క', "te"),
     ("Thai", 'ก', "th"),
     ("Tibt", 'ག', "bo dz"),
-    ("", 'ế', "vi"),
+    ("", VIETNAMESE_LETTER, "vi"),
 ];
+const VIETNAMESE_LETTER: char = 'ế';
+/// Common words that only Vietnamese has, and whose letters every model knows.
+const VIETNAMESE_WORDS: &str = "\
+    các chào chúng cũng gì hôm không làm năm này nên ngày nói như nhưng ông thì tôi và vì đã đây đó";
+/// A text is taken for Vietnamese with so many of those, if they are one of so many words.
+const VIETNAMESE_WORDS_MIN: usize = 2;
+const WORDS_PER_VIETNAMESE_MAX: usize = 20;
 
 /// The burnt-in subtitles, with the lines that they have in the picture.
 pub(crate) async fn subtitles(
@@ -80,6 +87,7 @@ pub(crate) async fn subtitles(
         Cue { time: seen.time, text: lines.join("\n") }
     });
     let cues: Vec<_> = cues.filter(|cue| !cue.text.is_empty()).collect();
+    note_lost_letters(&cues, "subtitles", work, outcome).await?;
 
     let language = language.unwrap_or_else(|| by_script(&cues).into());
 
@@ -100,6 +108,7 @@ pub(crate) async fn add_slides(
     let found = search(work, Purpose::ReadSlides, None, share).await?;
     let seen: Vec<_> = found.slides().iter().filter_map(slide_cue).collect();
     note_unread(found.legibility(), "slides", outcome);
+    note_lost_letters(&seen, "slides", work, outcome).await?;
     outcome.found.slides = Findings::count(seen.len());
     if seen.is_empty() {
         outcome.warnings.push("slides: none was read".into());
@@ -145,6 +154,31 @@ fn note_unread(legibility: Legibility, of: &str, outcome: &mut StepOutcome) {
     if legibility.unread > 0 {
         outcome.warnings.push(unread(legibility, of));
     }
+}
+
+/// A model without the letters of Vietnamese passes over them, and is sure of the rest.
+async fn note_lost_letters(
+    cues: &[Cue],
+    of: &str,
+    work: &StepWork<'_>,
+    outcome: &mut StepOutcome,
+) -> Result<(), Fault> {
+    if is_vietnamese(cues) && !knows_letter(work.workspace.sandbox(), VIETNAMESE_LETTER).await? {
+        outcome.warnings.push(format!(
+            "the {of} seem to be Vietnamese; the text engine leaves out the letters that it lacks, \
+             such as {VIETNAMESE_LETTER}"
+        ));
+    }
+    Ok(())
+}
+
+fn is_vietnamese(cues: &[Cue]) -> bool {
+    let words = cues.iter().flat_map(|cue| cue.text.split(|it: char| !it.is_alphabetic()));
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect();
+    let is_telling = |word: &&String| VIETNAMESE_WORDS.split(' ').any(|known| known == *word);
+
+    let telling = words.iter().filter(is_telling).count();
+    telling >= VIETNAMESE_WORDS_MIN && telling * WORDS_PER_VIETNAMESE_MAX >= words.len()
 }
 
 async fn search(
@@ -213,8 +247,8 @@ mod tests {
     use serde_json::json;
 
     use super::{
-        Area, Cue, Legibility, Slide, by_script, is_unknown_script, pixels, slide_cue,
-        telling_letter,
+        Area, Cue, Legibility, Slide, by_script, is_unknown_script, is_vietnamese, pixels,
+        slide_cue, telling_letter,
     };
 
     #[test]
@@ -247,6 +281,16 @@ mod tests {
         let of = |(read, unread)| is_unknown_script(Legibility { read, unread });
 
         assert_eq!([(0, 1), (0, 2), (0, 3), (2, 4)].map(of), [false, false, true, false]);
+    }
+
+    #[test]
+    fn vietnamese_is_told_by_the_words_that_keep_their_letters() {
+        let of = |text: &str| is_vietnamese(&[Cue { time: 0..1, text: text.into() }]);
+
+        assert!(of("Hôm nay chúng ta hc ting Vit"));
+        assert!(
+            !["Là, il est déjà là", "Não, o avô está cá", "He said chào", ""].into_iter().any(of)
+        );
     }
 
     #[test]

@@ -22,7 +22,7 @@ import { readCues } from "./kit/subtitles.mjs";
 const WITHIN_MS = 180_000;
 const PLAY_KEY = "a key for viewers, long enough to be one";
 const asked = [];
-/** By the vocabulary of a task: awaited before each answer, and may give another status than 200. */
+/** By the prompt of a task: awaited before each answer, and may give another status than 200. */
 const moods = new Map();
 
 /** Serves this file's films as streams. As an engine, it writes down the pitch of a tone to 100 Hz. */
@@ -85,7 +85,7 @@ scenario("speech is cut at its pauses, and its captions reach the task, the call
   for (const { number, start, end } of transcript.captions) {
     assert.ok(Math.abs(start - transcript.captions[0].start - 2.5 * number) < 0.1 && Math.abs(end - start - 1.5) < 0.15, `${start} to ${end}`);
   }
-  assert.deepEqual(asked.filter(({ prompt }) => prompt === "Stoa, ada").map(({ language, seconds }) => [language, seconds < 1.7]), Array(3).fill(["de", true]));
+  assert.deepEqual(asked.filter(({ prompt }) => prompt === "Stoa, ada.").map(({ language, seconds }) => [language, seconds < 1.7]), Array(3).fill(["de", true]));
 
   const batches = (events) => [...new Map(events.filter((event) => event.transcript?.task === created.id).map((event) => [event.id, event.transcript.captions])).values()];
   assert.deepEqual(batches(backend.bodies.map((body) => JSON.parse(body))), transcript.captions.map((caption) => [caption]));
@@ -96,7 +96,7 @@ extended("an engine that stands still or fails costs captions, and neither snaps
   const start = (mood, name, more) => client().ask("POST", `/v1/streams/${mood}/tasks`, { url: `${origin}/${name}`, captions: { parameters: { vocabulary: [mood] } }, ...more });
   let resolve;
   const promise = new Promise((settle) => (resolve = settle));
-  moods.set("slow", () => promise).set("broken", () => 500);
+  moods.set("slow.", () => promise).set("broken.", () => 500);
   const [slow, broken] = [await start("slow", "twelve.flv", { snapshots: {} }), await start("broken", "three.flv", { record: {} })];
   await becomes(client(), slow, "the last snapshot, and a full backlog", ({ lastSnapshot, transcript }) => lastSnapshot?.number === 2 && transcript.lost > 11);
   resolve();

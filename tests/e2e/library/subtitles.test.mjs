@@ -61,7 +61,7 @@ scenario("an export is SRT on request, and a translation is English", shared, as
   const parameters = { format: "srt", translate: true, language: "de-AT", vocabulary: ["Stoa", "ada"] };
   const task = await subtitles(new LibraryClient(shared.node), inFolder("talk.mp4"), { parameters, names: { main: "{inputName}.{format}" } });
   assert.equal(task.state, "done", JSON.stringify(task.steps));
-  assert.deepEqual([asked.at(-1).path, asked.at(-1).prompt], ["/v1/audio/translations", "Stoa, ada"]);
+  assert.deepEqual([asked.at(-1).path, asked.at(-1).prompt], ["/v1/audio/translations", "Stoa, ada."]);
   assert.equal((await ffprobe(join(folder, "talk.srt"))).format.format_name, "srt");
   assert.match(readFileSync(join(folder, "talk.srt"), "utf8"), /\n00:00:39,\d+ --> 00:00:4\d,\d+\nThat is all\.\n\n$/);
 });
@@ -72,7 +72,7 @@ scenario("Chinese comes in the script that is asked for, and a glossary corrects
     const step = { parameters: { language, glossary }, names: { main: `${language}.{format}` } };
     const [{ files }] = (await subtitles(new LibraryClient(shared.node), inFolder("talk.mp4"), step)).steps;
     const [cue] = readCues(readFileSync(join(folder, `${language}.vtt`), "utf8"));
-    assert.deepEqual([files[0].language, cue.text, asked.at(-1).language, asked.at(-1).prompt], [language, text, "zh", "Stoa"]);
+    assert.deepEqual([files[0].language, cue.text, asked.at(-1).language, asked.at(-1).prompt], [language, text, "zh", "Stoa."]);
   }
 });
 
