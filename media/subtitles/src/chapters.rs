@@ -10,14 +10,17 @@ use crate::{
 
 /// The chapters of one file.
 pub const CHAPTERS_MAX: usize = 1_000;
-/// What people put between a time and its title.
-const SEPARATORS: [char; 5] = ['-', '–', '—', '|', ' '];
+/// What people put between two times, or between a time and its title.
+const SEPARATORS: [char; 4] = ['-', '–', '—', '|'];
+/// People round the end of the last chapter up, by at most so many milliseconds.
+const ROUNDING_MS_MAX: u64 = 1_000;
 
 /// Chapters from a file in any [`SubtitleFormat`], or from a list with lines such as `1:30 Title`.
 /// The last of a list ends at `duration_ms`, the video's.
 ///
 /// # Errors
-/// The file cannot be read, has no chapter or too many, or is a list without a duration.
+/// The file cannot be read, has no chapter, too many or one after the video's end, or is a list
+/// without a duration.
 pub fn to_chapters(
     file: &[u8],
     hints: EncodingHints<'_>,
@@ -33,7 +36,12 @@ pub fn to_chapters(
         Block::Cue(cue) => Some(chapter(cue.start_ms..cue.end_ms, &without_tags(&cue.text))),
         Block::Verbatim(_) => None,
     });
-    write(cues.collect())
+    let cues: Vec<_> = cues.collect();
+    let is_late = |cue: &Cue| duration_ms.is_some_and(|end_ms| cue.start_ms >= end_ms);
+    if let Some(index) = cues.iter().position(is_late) {
+        return Err(SubtitleError::ChapterAfterEnd(index + 1));
+    }
+    write(cues)
 }
 
 /// Chapters from their times in milliseconds and their plain titles.
@@ -75,9 +83,7 @@ fn read_list(text: &str, duration_ms: Option<u64>) -> Result<Vec<Cue>, SubtitleE
     let mut cues: Vec<Cue> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         let wrong = |cause| SubtitleError::Syntax { line, cause };
-        let text = text.trim();
-        let (time, title) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-        let start_ms = milliseconds(time.trim_matches(['(', ')', '[', ']', '-', ':']))
+        let (start_ms, rest) = leading_time(text.trim().trim_start_matches('-'))
             .ok_or_else(|| wrong("a time and a title such as 1:30 Questions are expected"))?;
         let end_ms = duration_ms
             .ok_or_else(|| wrong("a list names no end, so the asset must be ready first"))?;
@@ -89,11 +95,37 @@ fn read_list(text: &str, duration_ms: Option<u64>) -> Result<Vec<Cue>, SubtitleE
             if previous.start_ms >= start_ms {
                 return Err(wrong("the chapter must begin after the one before it"));
             }
-            previous.end_ms = start_ms;
+            previous.end_ms = previous.end_ms.min(start_ms);
         }
-        cues.push(chapter(start_ms..end_ms, &markup::escape(title.trim_start_matches(SEPARATORS))));
+
+        // A time that cannot be the chapter's end begins its title.
+        let second = rest.trim_start().strip_prefix(SEPARATORS).map(str::trim_start);
+        let is_end = |ms: u64| ms > start_ms && ms <= end_ms.saturating_add(ROUNDING_MS_MAX);
+        let second = second.and_then(leading_time).filter(|(ms, _)| is_end(*ms));
+        let (own_end_ms, rest) = second.unwrap_or((end_ms, rest));
+        cues.push(chapter(start_ms..own_end_ms.min(end_ms), &markup::escape(title(rest))));
     }
     Ok(cues)
+}
+
+/// The time that begins a text, perhaps in brackets, and what follows it.
+fn leading_time(text: &str) -> Option<(u64, &str)> {
+    let text = text.trim_start_matches(['(', '[']);
+    let is_of_time = |letter: char| letter.is_ascii_digit() || ":.,".contains(letter);
+    let rest = text.trim_start_matches(is_of_time);
+    let time = text.strip_suffix(rest)?.trim_end_matches(':');
+
+    let rest = rest.trim_start_matches([')', ']', ':']);
+    let is_apart =
+        rest.chars().next().is_none_or(|it| it.is_whitespace() || SEPARATORS.contains(&it));
+    Some((milliseconds(time).filter(|_| is_apart)?, rest))
+}
+
+/// What follows a time, without the separator. A dash that begins a word belongs to the title.
+fn title(rest: &str) -> &str {
+    let rest = rest.trim_start_matches(SEPARATORS).trim_start();
+    let after = rest.trim_start_matches(SEPARATORS);
+    if after.chars().next().is_none_or(char::is_whitespace) { after } else { rest }
 }
 
 #[cfg(test)]
@@ -113,6 +145,30 @@ mod tests {
         let webvtt = "WEBVTT\n\nfirst\n00:00.000 --> 01:30.000 line:0\n<b>Ships</b> &\ncranes\n\n\
             01:30.000 --> 01:40.000\n";
         assert_eq!(read(webvtt), expected);
+    }
+
+    #[test]
+    fn a_title_keeps_its_own_dashes_and_gets_no_end_of_a_range() {
+        for (line, end, title) in [
+            ("0:10 --force", "01:40", "--force"),
+            ("0:10 - -1 as index", "01:40", "-1 as index"),
+            ("[0:10]: One", "01:40", "One"),
+            ("0:10- One", "01:40", "One"),
+            ("0:10 - 1:30 Intro", "01:30", "Intro"),
+            ("(0:10-1:30) | Intro", "01:30", "Intro"),
+            ("0:10 – 1:41 Intro", "01:40", "Intro"),
+            ("0:10 - 10:30 meeting", "01:40", "10:30 meeting"),
+            ("0:10 1:30 meeting", "01:40", "1:30 meeting"),
+        ] {
+            assert_eq!(read(line), format!("WEBVTT\n\n00:00:10.000 --> 00:{end}.000\n{title}\n"));
+        }
+        assert!(read("0:00 - 1:30 One\n1:00 Two").contains("00:00:00.000 --> 00:01:00.000\nOne"));
+    }
+
+    #[test]
+    fn a_cue_after_the_end_is_no_chapter() {
+        let webvtt = "WEBVTT\n\n00:00.000 --> 01:40.000\nOne\n\n01:40.000 --> 03:00.000\nTwo\n";
+        assert_eq!(read(webvtt), "chapter 2 begins after the video's end");
     }
 
     #[test]

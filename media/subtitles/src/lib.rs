@@ -72,6 +72,9 @@ pub enum SubtitleError {
     /// It has more chapters than a player can show.
     #[error("the file has more than {CHAPTERS_MAX} chapters")]
     TooManyChapters,
+    /// The chapter of this number, counted from 1, would never be reached.
+    #[error("chapter {0} begins after the video's end")]
+    ChapterAfterEnd(usize),
     /// A line cannot be read.
     #[error("line {line}: {cause}")]
     Syntax {
