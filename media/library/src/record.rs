@@ -6,6 +6,7 @@ use media_api::Scope;
 use media_model::{
     asset::{Asset, AssetFile, FileRole},
     encryption::Encryption,
+    timeline::Timeline,
     track,
 };
 use platform_auth::secret::Secrets;
@@ -69,6 +70,12 @@ impl AssetRecord {
         self.files.iter().find(|stored| stored.file.id == id)
     }
 
+    /// Whose times one of its files has.
+    #[must_use]
+    pub fn timeline_of(&self, stored: &StoredFile) -> Timeline {
+        Timeline::of(&stored.file, &self.descriptions(), self.asset.info.as_ref())
+    }
+
     /// The subtitles that viewers get, one for each language, oldest first.
     #[must_use]
     pub fn offered_subtitles(&self) -> Vec<&StoredFile> {
@@ -103,6 +110,7 @@ impl AssetRecord {
     pub fn shown_cover(&self) -> Option<&StoredFile> {
         let cover = self.file(self.asset.cover.as_deref()?)?;
         let images = self.files_of(FileRole::Cover).chain(self.files_of(FileRole::Snapshot));
+        let images = images.filter(|image| !image.file.has_own_timeline());
         [cover].into_iter().chain(images).find(|image| !self.is_superseded(image))
     }
 

@@ -7,10 +7,8 @@ use std::collections::BTreeSet;
 use media_model::{
     asset::{AssetFile, FileRole},
     info::MediaInfo,
+    timeline::DURATION_ERROR_S_MAX,
 };
-
-/// A version whose length differs by more was cut, and the asset's tracks would not fit it.
-const DURATION_ERROR_S_MAX: f64 = 1.0;
 
 /// Checks that a transcode can stand for the `asset`, and returns what viewers then miss.
 ///
@@ -23,6 +21,10 @@ pub fn check_version(asset: &MediaInfo, version: &AssetFile) -> Result<Option<St
     };
     if info.video.is_empty() && !asset.video.is_empty() {
         return Err("the transcode lacks the asset's video".into());
+    }
+    if version.has_own_timeline() {
+        let cause = "it was cut, or has a head or tail";
+        return Err(format!("the asset's tracks would not fit the transcode: {cause}"));
     }
     let seconds = info.duration.0;
     let whole = asset.duration.0;
@@ -56,9 +58,10 @@ pub fn superseded(files: &[&AssetFile]) -> BTreeSet<String> {
 }
 
 /// Whether viewers would go on getting a transcode through this file when the original plays again.
-pub(crate) const fn streams_transcode(file: &AssetFile) -> bool {
+pub(crate) fn streams_transcode(file: &AssetFile) -> bool {
     matches!(file.role, FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex)
         && file.made_from.is_some()
+        && !file.has_own_timeline()
 }
 
 const fn shows_video(file: &AssetFile) -> bool {
@@ -79,7 +82,24 @@ const fn shows_video(file: &AssetFile) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{AssetFile, FileRole, streams_transcode, superseded};
+    use media_model::timeline::Timeline;
+
+    use super::{AssetFile, FileRole, MediaInfo, check_version, streams_transcode, superseded};
+
+    #[test]
+    fn a_transcode_with_times_of_its_own_is_not_played_whatever_its_length() {
+        let info = MediaInfo::default();
+        let version = |timeline| AssetFile {
+            role: FileRole::Transcode,
+            playable: true,
+            info: Some(info.clone()),
+            timeline: Some(timeline),
+            ..AssetFile::default()
+        };
+
+        assert_eq!(check_version(&info, &version(Timeline::Asset)), Ok(None));
+        assert!(check_version(&info, &version(Timeline::Own)).unwrap_err().contains("was cut"));
+    }
 
     #[test]
     fn only_what_descends_from_the_played_transcode_stays() {

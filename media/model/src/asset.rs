@@ -9,6 +9,7 @@ use crate::{
     Fault,
     info::MediaInfo,
     review::{AssetReview, ReviewState},
+    timeline::Timeline,
     track::{OfferedTrack, TrackMethod, TrackOrigin},
     unit::{Seconds, Timestamp},
 };
@@ -179,6 +180,12 @@ pub struct AssetFile {
     /// The id of the transcode that it was made from. Absent: it was made from none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub made_from: Option<String>,
+    /// Whose times it has. A transcode states it, and any other file if they are its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<Timeline>,
+    /// Of a machine's subtitles: whether they have no cue, so that viewers are not offered them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub empty: bool,
     /// The time in the film of a snapshot, or of a piece of a recording.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Seconds>,

@@ -1,5 +1,7 @@
 //! Language tags.
 
+use std::borrow::Cow;
+
 /// The buffer that RFC 5646 4.4.1 asks for.
 const TAG_BYTES_MAX: usize = 35;
 /// Each code of ISO 639-1, followed by its codes of ISO 639-2: for terminology, and for libraries.
@@ -50,6 +52,15 @@ pub fn track_language_tag(code: &str) -> Option<String> {
     let (primary, rest) = tag.split_at(tag.find('-').unwrap_or(tag.len()));
     let shortest = codes_of(primary).next().unwrap_or(primary);
     Some(format!("{shortest}{rest}"))
+}
+
+/// A tag with two letters for its language, where that has such a code.
+#[must_use]
+pub fn shortest_tag(tag: &str) -> Cow<'_, str> {
+    // Every manifest compares its tracks, and most tags need no search.
+    let has_long_code = tag.find('-').unwrap_or(tag.len()) == 3;
+    let shortest = has_long_code.then(|| track_language_tag(tag)).flatten();
+    shortest.map_or(Cow::Borrowed(tag), Cow::Owned)
 }
 
 /// The code of ISO 639-2 that MP4 has for a tag or another code. `None`: there is none.

@@ -8,7 +8,8 @@
 //! [`info`] what a probe finds; [`location`] inputs and outputs; [`step`] parameters of processing;
 //! [`task`]; [`inspection`]; [`summary`]; [`passage`] parts and highlights; [`review`];
 //! [`language`] tags; [`live`] recording templates; [`audience`] likes and chat; [`encryption`];
-//! [`track`] subtitles and chapters; [`findings`] of engines; [`fault`].
+//! [`track`] subtitles and chapters; [`timeline`] whose times a file has; [`findings`] of engines;
+//! [`fault`].
 
 pub mod asset;
 pub mod audience;
@@ -26,6 +27,7 @@ pub mod review;
 pub mod step;
 pub mod summary;
 pub mod task;
+pub mod timeline;
 pub mod track;
 pub mod unit;
 

@@ -3,10 +3,15 @@
 //! A track is a file with one of those two roles. Every function takes an asset's files oldest
 //! first.
 
+use std::borrow::Cow;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::asset::{AssetFile, FileRole};
+use crate::{
+    asset::{AssetFile, FileRole},
+    language::shortest_tag,
+};
 
 /// Begins the name of a track that was part of its asset's original.
 pub const EMBEDDED_PREFIX: &str = "embedded-";
@@ -80,6 +85,18 @@ impl AssetFile {
         if self.language.is_empty() { "und" } else { &self.language }
     }
 
+    /// The language of a track as it is compared with others: `eng` is `en`.
+    #[must_use]
+    pub fn compared_language(&self) -> Cow<'_, str> {
+        shortest_tag(self.track_language())
+    }
+
+    /// Whether a track is fit for viewers: it has cues, at the times of its asset.
+    #[must_use]
+    pub fn can_be_offered(&self) -> bool {
+        !self.empty && !self.has_own_timeline()
+    }
+
     /// Whether a machine has translated it.
     #[must_use]
     pub fn is_translation(&self) -> bool {
@@ -96,8 +113,9 @@ impl AssetFile {
 #[must_use]
 pub fn offered_subtitles<'a>(files: &[&'a AssetFile]) -> Vec<&'a AssetFile> {
     let mut offered: Vec<&AssetFile> = Vec::new();
-    for file in files.iter().copied().filter(|file| file.role == FileRole::Subtitles) {
-        let is_rival = |other: &AssetFile| other.track_language() == file.track_language();
+    for file in candidates(files, FileRole::Subtitles) {
+        let language = file.compared_language();
+        let is_rival = |other: &AssetFile| other.compared_language() == language;
         if !offered.iter().any(|other| is_rival(other) && other.rank() > file.rank()) {
             offered.retain(|other| !is_rival(other));
             offered.push(file);
@@ -126,8 +144,11 @@ pub fn chosen_subtitles<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
 /// The chapters that viewers get: the pinned ones, or else the newest of the highest origin.
 #[must_use]
 pub fn chosen_chapters<'a>(files: &[&'a AssetFile]) -> Option<&'a AssetFile> {
-    let chapters = files.iter().copied().filter(|file| file.role == FileRole::Chapters);
-    chapters.max_by_key(|file| file.rank())
+    candidates(files, FileRole::Chapters).max_by_key(|file| file.rank())
+}
+
+fn candidates<'a>(files: &[&'a AssetFile], role: FileRole) -> impl Iterator<Item = &'a AssetFile> {
+    files.iter().copied().filter(move |file| file.role == role && file.can_be_offered())
 }
 
 /// A text as a label: one line, cut to its limit.
@@ -139,6 +160,7 @@ pub fn label(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{AssetFile, FileRole, chosen_chapters, chosen_subtitles, offered_subtitles};
+    use crate::timeline::Timeline;
 
     /// Subtitles as 0.3.0 stored them. The language ends the name, and only uploads have no prefix.
     fn file(name: &str) -> AssetFile {
@@ -169,6 +191,25 @@ mod tests {
     fn of_a_machine_the_newest_transcript_is_read_and_no_translation() {
         let files = ["subtitles-cy", "subtitles-en", "translation-de", "translation-de-x-en"];
         assert_eq!(offered_and_chosen(&files.map(file)).1, "subtitles-en");
+    }
+
+    #[test]
+    fn two_codes_of_one_language_are_rivals() {
+        let files = ["eng", "embedded-en", "subtitles-en"].map(file);
+        assert_eq!(offered_and_chosen(&files), (vec!["eng"], "eng"));
+    }
+
+    #[test]
+    fn neither_an_excerpts_tracks_nor_empty_ones_are_offered() {
+        let mut files = [
+            file("subtitles-en"),
+            AssetFile { timeline: Some(Timeline::Own), ..file("excerpt-en") },
+            AssetFile { empty: true, ..file("subtitles-und") },
+        ];
+        assert_eq!(offered_and_chosen(&files), (vec!["subtitles-en"], "subtitles-en"));
+
+        files.iter_mut().for_each(|file| file.role = FileRole::Chapters);
+        assert_eq!(chosen_chapters(&files.each_ref()).unwrap().name, "subtitles-en");
     }
 
     #[test]

@@ -7,12 +7,16 @@ use media_model::{asset::FileRole, info::VideoStream};
 
 use crate::access::Pass;
 
-/// The files of a role that viewers may get, oldest first.
+/// The files of a role that may stand for the asset, oldest first.
 pub(crate) fn with_role(
     record: &AssetRecord,
     role: FileRole,
 ) -> impl DoubleEndedIterator<Item = &StoredFile> {
-    record.files.iter().filter(move |it| it.file.role == role && !record.is_superseded(it))
+    record.files.iter().filter(move |it| it.file.role == role && stands_for(record, it))
+}
+
+fn stands_for(record: &AssetRecord, stored: &StoredFile) -> bool {
+    !record.is_superseded(stored) && !stored.file.has_own_timeline()
 }
 
 pub(crate) fn by_id<'a>(record: &'a AssetRecord, id: &str) -> Option<&'a StoredFile> {
@@ -84,7 +88,7 @@ pub(crate) fn whole(record: &AssetRecord) -> Option<&StoredFile> {
 /// newer renditions came go on.
 pub(crate) fn has_segments(record: &AssetRecord, stored: &StoredFile) -> bool {
     match stored.file.role {
-        _ if record.is_superseded(stored) => false,
+        _ if !stands_for(record, stored) => false,
         FileRole::Main | FileRole::Rendition => true,
         FileRole::Transcode => stored.file.pinned,
         role => role == FileRole::Original && stored.file.playable,

@@ -164,10 +164,12 @@ pub(crate) fn sign_sprites(
     let signed = |line: &str| {
         let (name, area) = line.trim().split_once("#xywh=")?;
         let decoded = percent_decode_str(name).decode_utf8_lossy();
-        let sheets = selection::with_role(record, FileRole::Sprite)
-            .filter(|sheet| sheet.file.task == index.file.task);
+        // One task may make sprites of the asset and of an excerpt, under the same names.
+        let sheets = record.files_of(FileRole::Sprite).filter(|sheet| {
+            sheet.file.task == index.file.task && sheet.file.made_from == index.file.made_from
+        });
         let sheet =
-            sheets.rev().find(|sheet| sheet.file.name == name || sheet.file.name == decoded)?;
+            sheets.filter(|sheet| sheet.file.name == name || sheet.file.name == decoded).last()?;
         Some(format!("../{}{}#xywh={area}", file_path(sheet), pass.suffix()))
     };
     text.lines().map(|line| signed(line).unwrap_or_else(|| line.into()) + "\n").collect()

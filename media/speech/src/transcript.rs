@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use media_model::{Fault, FaultKind, asset::AssetFile, track, unit::Seconds};
+use media_model::{
+    Fault, FaultKind, asset::AssetFile, language::shortest_tag, track, unit::Seconds,
+};
 
 use crate::{
     language,
@@ -74,9 +76,10 @@ pub fn choose_subtitles<'a>(
     let Some(tag) = wanted.and_then(language::any_tag) else {
         return track::chosen_subtitles(files);
     };
+    let tag = shortest_tag(&tag);
     let mut related = track::offered_subtitles(files);
-    related.retain(|file| language::primary(&file.language) == language::primary(&tag));
-    let exact = related.iter().copied().find(|file| file.language == tag);
+    related.retain(|file| language::primary(&file.compared_language()) == language::primary(&tag));
+    let exact = related.iter().copied().find(|file| file.compared_language() == tag);
     exact.or_else(|| track::chosen_subtitles(&related))
 }
 
@@ -145,6 +148,7 @@ mod tests {
         let chosen = |wanted| choose_subtitles(&files.each_ref(), wanted).map(|it| &*it.name);
         assert_eq!([chosen(None), chosen(Some("auto"))], [Some("en.vtt"); 2]);
         assert_eq!(chosen(Some("de-AT")), Some("translation-de.vtt"));
+        assert_eq!(chosen(Some("eng")), Some("en.vtt"));
         assert_eq!(chosen(Some("fr")), None);
     }
 }

@@ -270,6 +270,45 @@ extended("a transcode becomes what the asset plays, and nothing of the original 
   assert.deepEqual(await statuses(), [404, 404, 404]);
 });
 
+extended("what is made of an excerpt is stored, and viewers keep the whole", shared, async () => {
+  const id = await ready(await make("lesson.mp4", VIDEO, tone(400), H264));
+  const steps = [{ kind: "adaptive" }, { kind: "sprites" }, { kind: "preview" }, { kind: "split", parameters: { by: "shots", listOnly: true } }];
+  const shown = async () => {
+    const { dash, sprites, preview, chapters } = await library().play(id);
+    return [await textOf(library().url(dash)), sprites, preview, chapters].map((text) => text.match(/FI_\w+/g));
+  };
+  await library().task({ input: { asset: id }, steps });
+  const before = await shown();
+
+  const excerpt = { kind: "transcode", parameters: { start: 0.5 } };
+  const [cut, ...rest] = (await library().task({ input: { asset: id }, steps: [excerpt, ...steps.map((step) => ({ ...step, inputStep: 0 }))] })).steps;
+  for (const { warnings } of rest) assert.match(`${warnings}`, /the asset does not play them/);
+  assert.deepEqual(await shown(), before);
+  const { files } = await library().play(id);
+  assert.match(await textOf(library().url(files[rest[1].files.at(-1).file])), new RegExp(rest[1].files[0].file));
+
+  const { file } = cut.files[0];
+  assert.match((await library().send("PUT", `/v1/assets/${id}/played`, { file })).body.detail, /was cut/);
+  const again = await library().task({ input: { file }, steps: [{ kind: "transcode", parameters: { play: true } }] });
+  assert.match(again.steps[0].fault.message, /was cut/);
+});
+
+extended("a step warns if its result shows what a source hides or encrypts", shared, async () => {
+  const path = await make("hidden.mp4", VIDEO, tone(400), H264);
+  const id = await ready(path);
+  const original = (await library().ask("GET", `/v1/assets/${id}/files`)).files[0].id;
+  await done(id, { kind: "transcode", parameters: { play: true } });
+  const warningsOf = async (input, kind, parameters) => (await library().task({ input, steps: [{ kind, parameters }] })).steps[0].warnings;
+  const clips = [{ end: 1 }];
+  assert.match(`${await warningsOf({ file: original }, "edit", { clips })}`, /may show what AS_\w+ hides/);
+  assert.equal(await warningsOf({ asset: id }, "edit", { clips }), undefined);
+
+  await library().ask("PUT", `/v1/assets/${id}/encryption`, {});
+  const tail = [{ asset: id }];
+  assert.match(`${await warningsOf({ asset: await ready(path) }, "transcode", { tail })}`, /is encrypted, but the result/);
+  assert.equal(await warningsOf({ asset: id }, "transcode", { tail }), undefined);
+});
+
 extended("slides at the end of a silent recording count, however their frames are ordered", shared, async () => {
   const slides = "-f lavfi -i testsrc2=s=64x36:r=10:d=60 -vf select=lt(t\\,2)+not(mod(n+1\\,200)) -fps_mode vfr";
   for (const [name, coding] of [["slides.webm", "-c:v libvpx -deadline realtime"], ["slides.mp4", "-c:v libx264"], ["slides.mkv", "-c:v libx264"]]) {

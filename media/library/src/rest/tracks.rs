@@ -12,7 +12,8 @@ use media_api::{
 };
 use media_model::{
     asset::{AssetFile, FileRole},
-    language::language_tag,
+    language::{language_tag, shortest_tag},
+    timeline::Timeline,
     track::{self, LABEL_CHARS_MAX, TrackMethod, TrackOrigin},
 };
 use media_subtitles::{EncodingHints, SubtitleError, to_chapters, to_webvtt};
@@ -84,6 +85,12 @@ struct AssetTrack {
     /// How a machine made subtitles.
     #[serde(skip_serializing_if = "Option::is_none")]
     method: Option<TrackMethod>,
+    /// `own` if it was made for a file with other times than the asset. It is then not offered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    timeline: Option<Timeline>,
+    /// Whether it has no cue. It is then not offered.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    empty: bool,
     /// Whether viewers get it: one track of chapters, and one of subtitles in each language.
     offered: bool,
     /// Whether it is the one of its kind that counts. Steps read the chosen subtitles.
@@ -134,6 +141,8 @@ fn tracks(record: &AssetRecord, role: FileRole) -> Vec<AssetTrack> {
         label: file.label.clone(),
         origin: file.track_origin(),
         method: file.method,
+        timeline: file.timeline,
+        empty: file.empty,
         offered: offered.iter().any(|other| other.file.id == file.id),
         chosen: chosen.is_some_and(|other| other.file.id == file.id),
         pinned: file.pinned,
@@ -151,6 +160,9 @@ async fn edit(
     let record = library.find_to_edit(scope, &id).await?;
     let stored = record.file(&file).filter(|stored| stored.file.is_track());
     let stored = stored.ok_or(ErrorCode::FileNotFound)?;
+    if pinned == Some(true) && !stored.file.can_be_offered() {
+        return Err(Error::field("pinned", "the track has no cue, or not the times of the asset"));
+    }
 
     let mut edited = stored.file.clone();
     edited.label = label.as_deref().map_or(Ok(edited.label), checked_label)?;
@@ -166,7 +178,7 @@ async fn edit(
     Ok(json(&track.ok_or(ErrorCode::FileNotFound)?))
 }
 
-/// The upload replaces all subtitles of its language.
+/// The upload replaces all subtitles of its language that have the times of the asset.
 async fn put_subtitles(
     State(library): State<Library>,
     PathParameters((id, language)): PathParameters<(String, String)>,
@@ -180,9 +192,11 @@ async fn put_subtitles(
     let upload = read(body, UPLOAD_BYTES_MAX).await?;
     let webvtt = convert(upload, &headers, &language, "subtitles", to_webvtt).await?;
 
-    let subtitles = record.files_of(FileRole::Subtitles);
-    let replaced: Vec<_> =
-        subtitles.filter(|old| old.file.language.eq_ignore_ascii_case(&language)).collect();
+    let subtitles = record.files_of(FileRole::Subtitles).filter(|it| !it.file.has_own_timeline());
+    let compared = shortest_tag(&language).into_owned();
+    let replaced: Vec<_> = subtitles
+        .filter(|old| old.file.compared_language().eq_ignore_ascii_case(&compared))
+        .collect();
     let file = new_file(FileRole::Subtitles, format!("{language}.vtt"), "text/vtt");
     let file = AssetFile {
         language,

@@ -3,7 +3,7 @@
 //!
 //! Holds and blocks are in `review`, because they also pass through watermarks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use media_library::{AssetRecord, Change, CueList, StoredFile};
 use media_model::{
@@ -12,6 +12,7 @@ use media_model::{
     info::MediaInfo,
     location::MediaInput,
     step::Step,
+    timeline::Timeline,
     unit::Seconds,
 };
 use media_sandbox::Workspace;
@@ -57,12 +58,22 @@ pub(super) struct Heritage {
     ancestors: BTreeMap<Option<MediaInput>, Ancestor>,
     /// What the step's input holds, if it is from outside.
     outside: Option<MediaInfo>,
+    /// Whether that input is an export for which earlier steps have cut or joined.
+    is_outside_cut: bool,
     /// The id of the asset that another step may make of the task's input from outside.
     adopted: String,
 }
 
 /// The same track in the ancestors that have it.
 type TrackSources<'a> = Vec<(&'a Option<MediaInput>, &'a Ancestor, &'a StoredFile)>;
+
+/// What an heir gets of a track.
+struct Portion {
+    asset: String,
+    webvtt: String,
+    /// Those that gave cues, by the keys of [`Heir::stretches`].
+    inputs: BTreeSet<Option<MediaInput>>,
+}
 
 impl Heritage {
     /// Reads the assets before the work, during which they may be deleted. `named` is the step's
@@ -89,8 +100,11 @@ impl Heritage {
             if found.is_none() && input.is_none() {
                 heritage.outside = Some(info.clone());
                 // An earlier step's export shows the task's own input.
+                heritage.is_outside_cut = !spec.keeps_times_until(step, info.duration);
                 found = ancestor(attempt, task, &spec.input).await?;
-                found = found.map(|it| Ancestor { has_same_times: fits(&it.record, info), ..it });
+                if let Some(Ancestor { record, has_same_times }) = &mut found {
+                    *has_same_times &= !heritage.is_outside_cut && fits(record, info);
+                }
             }
             heritage.ancestors.extend(found.map(|ancestor| (input, ancestor)));
         }
@@ -108,7 +122,7 @@ impl Heritage {
         attempt.tasks.until_current().await?;
         match attempt.tasks.parts.library.record(&self.adopted).await {
             Ok(record) => {
-                let has_same_times = fits(&record, info);
+                let has_same_times = !self.is_outside_cut && fits(&record, info);
                 self.ancestors.insert(None, Ancestor { record, has_same_times });
                 Ok(())
             }
@@ -139,6 +153,7 @@ impl Heritage {
         self.protect(&heirs, results);
         let mut files_left = TRACK_FILES_MAX;
         let mut left_behind = Vec::new();
+        let mut pins = BTreeSet::new();
         for sources in self.tracks() {
             let Some((_, _, StoredFile { file: first, .. })) = sources.first() else { continue };
             let name = match first.role {
@@ -153,13 +168,15 @@ impl Heritage {
                 }
             };
 
-            let origin = sources.iter().map(|(.., stored)| stored.file.track_origin()).min();
             let mut files = Vec::new();
-            for (asset, webvtt) in texts {
+            for Portion { asset, webvtt, inputs } in texts {
+                let givers = sources.iter().filter(|(input, ..)| inputs.contains(*input));
+                let givers: Vec<_> = givers.map(|(.., stored)| &stored.file).collect();
+                let Some(file) = describe(&givers, &asset, &mut pins) else { continue };
                 let path = workspace.path(format!("inherited{files_left}"));
                 files_left -= 1;
                 tokio::fs::write(&path, webvtt).await?;
-                files.push((asset, AssetFile { origin, ..first.clone() }, path));
+                files.push((asset, file, path));
             }
             results.add_copies(attempt, files).await?;
         }
@@ -221,7 +238,7 @@ impl Heritage {
                 let is_same = |other: &AssetFile| {
                     other.role == stored.file.role
                         && (other.role == FileRole::Chapters
-                            || other.track_language() == stored.file.track_language())
+                            || other.compared_language() == stored.file.compared_language())
                 };
                 let source = (input, ancestor, stored);
                 let is_track = |it: &&mut TrackSources<'_>| {
@@ -288,7 +305,8 @@ async fn ancestor(
         MediaInput::File(id) => {
             let stored = library.find_file(&task.scope, id).await?;
             let record = library.find(&task.scope, &stored.asset).await?;
-            let has_same_times = stored.file.info.is_some_and(|info| fits(&record, &info));
+            let has_same_times = record.timeline_of(&stored) == Timeline::Asset
+                && stored.file.info.is_some_and(|info| fits(&record, &info));
             Some(Ancestor { record, has_same_times })
         }
         MediaInput::Url(_) | MediaInput::Object(_) => None,
@@ -301,12 +319,26 @@ fn fits(record: &AssetRecord, info: &MediaInfo) -> bool {
     whole.is_some_and(|whole| (whole - info.duration.0).abs() <= DURATION_ERROR_S_MAX)
 }
 
+/// The description of a track that an `heir` gets from those of `givers`. It has their highest
+/// origin, or a task would replace what a person wrote. Only the first of a kind keeps its pin;
+/// `pins` has the heirs and kinds that have one.
+fn describe(
+    givers: &[&AssetFile],
+    heir: &str,
+    pins: &mut BTreeSet<(String, FileRole)>,
+) -> Option<AssetFile> {
+    // Of equals, the first.
+    let best = *givers.iter().rev().max_by_key(|file| file.track_origin())?;
+    let pinned = givers.iter().any(|file| file.pinned) && pins.insert((heir.into(), best.role));
+    Some(AssetFile { origin: Some(best.track_origin()), pinned, ..best.clone() })
+}
+
 /// A track's WebVTT for each heir in which it has something to show. `None`: its times are unknown.
 async fn cut(
     attempt: &Attempt,
     sources: &TrackSources<'_>,
     heirs: &[Heir],
-) -> Result<Option<Vec<(String, String)>>, Fault> {
+) -> Result<Option<Vec<Portion>>, Fault> {
     let is_timed = |heir: &Heir| heir.stretches.iter().all(|(_, cut)| cut.is_some());
     if !heirs.iter().all(is_timed) || !sources.iter().all(|(_, it, _)| it.has_same_times) {
         return Ok(None);
@@ -328,26 +360,82 @@ async fn cut(
         };
         let lists = texts.into_iter().map(read).collect::<Option<BTreeMap<_, _>>>()?;
         let text = |heir: Heir| {
-            let cues = Some(joined(&heir, &lists)).filter(|cues| cues.cue_count() >= cues_min)?;
-            Some((heir.asset, cues.into_webvtt()?))
+            let (cues, inputs) = joined(&heir, &lists);
+            let cues = Some(cues).filter(|cues| cues.cue_count() >= cues_min)?;
+            Some(Portion { asset: heir.asset, webvtt: cues.into_webvtt()?, inputs })
         };
         Some(heirs.into_iter().filter_map(text).collect())
     });
     cutting.await.map_err(|error| Fault::new(FaultKind::WorkerDied, error))
 }
 
-fn joined(heir: &Heir, lists: &BTreeMap<Option<MediaInput>, CueList>) -> CueList {
+/// An heir's cues, and the inputs that gave some.
+fn joined(
+    heir: &Heir,
+    lists: &BTreeMap<Option<MediaInput>, CueList>,
+) -> (CueList, BTreeSet<Option<MediaInput>>) {
     let ms = |seconds: f64| {
         u64::try_from(Seconds(seconds + 0.0005).duration().as_millis()).unwrap_or(u64::MAX)
     };
     let mut cues = CueList::default();
+    let mut inputs = BTreeSet::new();
     let mut at = 0.0;
     for (input, cut) in &heir.stretches {
         let Cut { start, seconds } = cut.unwrap_or_default();
         if let Some(list) = lists.get(input) {
+            let before = cues.cue_count();
             cues.append(list, ms(start)..ms(start + seconds), ms(at));
+            inputs.extend((cues.cue_count() > before).then(|| input.clone()));
         }
         at += seconds;
     }
-    cues
+    (cues, inputs)
+}
+
+#[cfg(test)]
+mod tests {
+    use media_model::track::TrackOrigin;
+
+    use super::{
+        AssetFile, BTreeMap, BTreeSet, CueList, Cut, FileRole, Heir, MediaInput, describe, joined,
+    };
+
+    fn track(origin: TrackOrigin, pinned: bool) -> AssetFile {
+        let label = format!("{origin:?}");
+        let role = FileRole::Subtitles;
+        AssetFile { role, label, origin: Some(origin), pinned, ..AssetFile::default() }
+    }
+
+    #[test]
+    fn a_joined_track_is_a_persons_if_a_part_of_it_is() {
+        let machine = track(TrackOrigin::Machine, false);
+        let person = track(TrackOrigin::Person, false);
+        for givers in [[&machine, &person], [&person, &machine]] {
+            assert_eq!(describe(&givers, "AS_1", &mut BTreeSet::new()).as_ref(), Some(&person));
+        }
+    }
+
+    #[test]
+    fn each_heir_gets_one_pin_of_a_kind() {
+        let subtitles = track(TrackOrigin::Person, true);
+        let chapters = AssetFile { role: FileRole::Chapters, ..subtitles.clone() };
+        let mut pins = BTreeSet::new();
+
+        let given = [(&subtitles, "a"), (&subtitles, "a"), (&chapters, "a"), (&subtitles, "b")];
+        let pinned = given.map(|(file, heir)| describe(&[file], heir, &mut pins).unwrap().pinned);
+        assert_eq!(pinned, [true, false, true, true]);
+    }
+
+    #[test]
+    fn a_source_whose_cues_are_cut_away_gives_nothing() {
+        let list = || CueList::read("WEBVTT\n\n00:00.000 --> 00:01.000\nWords\n").unwrap();
+        let other = Some(MediaInput::Asset("AS_2".into()));
+        let lists = BTreeMap::from([(None, list()), (other.clone(), list())]);
+        let from = |start| Some(Cut { start, seconds: 2.0 });
+        let stretches = vec![(None, from(0.0)), (other, from(1.0))];
+
+        let (_, inputs) =
+            joined(&Heir { asset: "AS_1".into(), stretches, audio_tracks: 0 }, &lists);
+        assert_eq!(inputs, BTreeSet::from([None]));
+    }
 }

@@ -1,7 +1,9 @@
 //! The files that a step reads.
 
 use media_library::{AssetRecord, StoredFile};
-use media_model::{Fault, FaultKind, asset::FileRole, location::MediaInput, task::StepFile};
+use media_model::{
+    Fault, FaultKind, asset::FileRole, location::MediaInput, task::StepFile, timeline::Timeline,
+};
 use media_sources::Outline;
 use tokio::sync::watch;
 
@@ -19,10 +21,14 @@ pub(super) struct Input {
     pub(super) name: InputName,
     /// The asset that it belongs to; `None`: it is from outside.
     pub(super) asset: Option<String>,
-    /// The id of the file of that asset, if it is a transcode.
+    /// The id of the file of that asset.
+    pub(super) file_id: Option<String>,
+    /// The id of the transcode that it is, or whose own times it has.
     pub(super) transcode: Option<String>,
-    /// Whether the task names the asset, and so whichever file that plays.
-    pub(super) is_named_by_asset: bool,
+    /// Whether it has the times of its asset. One from outside has those of the asset made of it.
+    pub(super) timeline: Timeline,
+    /// Whether the task names this very file of an asset, whichever file that plays.
+    pub(super) is_named_file: bool,
 }
 
 /// What a later step reads of an earlier one's results.
@@ -44,6 +50,7 @@ pub(super) fn result_of(task: &Stored, step: usize) -> Result<MediaInput, Fault>
 impl Attempt {
     pub(super) async fn input(&self, task: &Stored, input: &MediaInput) -> Result<Input, Fault> {
         let parts = &self.tasks.parts;
+        let mut timeline = Timeline::Asset;
         let (origin, name, stored) = match input {
             MediaInput::Asset(id) => {
                 let record = parts.library.find(&task.scope, id).await?;
@@ -52,6 +59,8 @@ impl Attempt {
             }
             MediaInput::File(id) => {
                 let stored = parts.library.find_file(&task.scope, id).await?;
+                let record = parts.library.find(&task.scope, &stored.asset).await?;
+                timeline = record.timeline_of(&stored);
                 let name = InputName::of_name(&stored.file.name);
                 (Origin::Blob(stored.blob.clone()), name, Some(stored))
             }
@@ -63,11 +72,15 @@ impl Attempt {
             }
         };
 
-        let asset = stored.as_ref().map(|stored| stored.asset.clone());
-        let transcode =
-            stored.filter(|it| it.file.role == FileRole::Transcode).map(|it| it.file.id);
-        let is_named_by_asset = matches!(input, MediaInput::Asset(_));
-        Ok(Input { file: self.download(&origin).await?, name, asset, transcode, is_named_by_asset })
+        Ok(Input {
+            file: self.download(&origin).await?,
+            name,
+            asset: stored.as_ref().map(|stored| stored.asset.clone()),
+            file_id: stored.as_ref().map(|stored| stored.file.id.clone()),
+            transcode: stored.as_ref().and_then(transcode_of),
+            timeline,
+            is_named_file: matches!(input, MediaInput::File(_)),
+        })
     }
 
     /// A further file of an asset, under the asset's name.
@@ -76,9 +89,15 @@ impl Attempt {
         record: &AssetRecord,
         stored: &StoredFile,
     ) -> Result<Input, Fault> {
-        let file = self.download(&Origin::Blob(stored.blob.clone())).await?;
-        let asset = Some(record.asset.id.clone());
-        Ok(Input { file, name: name_of(record), asset, transcode: None, is_named_by_asset: false })
+        Ok(Input {
+            file: self.download(&Origin::Blob(stored.blob.clone())).await?,
+            name: name_of(record),
+            asset: Some(record.asset.id.clone()),
+            file_id: Some(stored.file.id.clone()),
+            transcode: transcode_of(stored),
+            timeline: record.timeline_of(stored),
+            is_named_file: true,
+        })
     }
 
     pub(super) async fn download(&self, origin: &Origin) -> Result<Download, Fault> {
@@ -96,6 +115,13 @@ impl Attempt {
         };
         self.tasks.downloads.get((&self.task, origin), &parts.sandbox, fetch).await
     }
+}
+
+fn transcode_of(StoredFile { file, .. }: &StoredFile) -> Option<String> {
+    if file.role == FileRole::Transcode {
+        return Some(file.id.clone());
+    }
+    file.made_from.clone().filter(|_| file.has_own_timeline())
 }
 
 fn whole_file(record: &AssetRecord) -> Result<&StoredFile, Fault> {

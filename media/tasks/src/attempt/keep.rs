@@ -13,12 +13,14 @@ use media_model::{
     step::Step,
     summary::Summary,
     task::StepFile,
-    track::TrackOrigin,
+    timeline::Timeline,
 };
 use media_steps::{MadeFile, StepOutcome};
 use proto::error::ErrorCode;
 
-use super::{Attempt, heritage::Heir, input::Input, review::Ancestry, tracks};
+use super::{
+    Attempt, disclosure::Disclosure, heritage::Heir, input::Input, review::Ancestry, tracks,
+};
 use crate::{
     arrivals::originals,
     rules::{
@@ -46,6 +48,7 @@ pub(super) struct Results {
     /// The assets that it makes of stretches of its inputs.
     pub(super) heirs: Vec<Heir>,
     ancestry: Ancestry,
+    disclosure: Disclosure,
 }
 
 impl Results {
@@ -67,16 +70,22 @@ impl Results {
         Self { ancestry, ..self }
     }
 
+    pub(super) fn with_disclosure(self, disclosure: Disclosure) -> Self {
+        Self { disclosure, ..self }
+    }
+
     /// Ends the attempt with success, unless its lease is gone.
     pub(super) async fn commit(
         self,
         attempt: &Attempt,
         info: Option<&MediaInfo>,
     ) -> Result<(), Fault> {
-        let Self { made, mut effects, replacing, yields_to_other_version, ancestry, .. } = self;
+        let Self { mut made, mut effects, replacing, yields_to_other_version, .. } = self;
         // Only now, because a source may have been blocked during hours of encoding.
-        let inheritance = ancestry.inheritance(attempt, &effects.library).await?;
+        let inheritance = self.ancestry.inheritance(attempt, &effects.library).await?;
         effects.library.extend(inheritance);
+        let disclosed = self.disclosure.warnings(attempt, &made).await?;
+        made.warnings.extend(disclosed);
 
         loop {
             let mut made = made.clone();
@@ -150,20 +159,24 @@ impl Results {
         Ok(())
     }
 
-    /// Notes in the new files of the input's asset which transcode they show, if any.
+    /// Notes in the new files of the input's asset which transcode they show, if any, and whether
+    /// they lack the asset's times.
     pub(super) fn note_source(&mut self, input: &Input) {
-        let Some((asset, transcode)) = input.asset.as_ref().zip(input.transcode.as_ref()) else {
-            return;
-        };
+        let Some(asset) = &input.asset else { return };
         for file in added_files(&mut self.effects, asset) {
-            file.made_from.get_or_insert_with(|| transcode.clone());
+            file.made_from = file.made_from.take().or_else(|| input.transcode.clone());
+        }
+
+        if input.timeline == Timeline::Own {
+            let new = added_files(&mut self.effects, asset);
+            self.made.warnings.extend(tracks::set_apart(new));
         }
     }
 
     /// Lets an asset that holds `whole` play the transcode among its new files.
     fn play(&mut self, asset: &str, input: &Input, whole: &MediaInfo) -> Result<(), Fault> {
         self.replacing = Some(asset.to_owned());
-        self.yields_to_other_version = input.is_named_by_asset;
+        self.yields_to_other_version = !input.is_named_file;
 
         let mut files =
             added_files(&mut self.effects, asset).skip_while(|it| it.role != FileRole::Transcode);
@@ -326,15 +339,15 @@ pub(super) async fn made(
         return Ok(results);
     }
     let asset = results.owner(attempt, task, step, (input, info)).await?;
-    let has_no_cues = matches!(step.step, Step::Subtitles(_)) && results.made.found.cues == Some(0);
-    if has_no_cues && has_earlier_transcript(attempt, &asset).await {
-        // Even beside the earlier track, an empty one would be offered and chosen as the newer.
-        results.made.warnings.push("nothing is stored, and the earlier subtitles stay".into());
-        return Ok(results);
-    }
+    let has_no_cues = results.made.found.cues == Some(0);
     results.add(attempt, &asset, &files).await?;
     for file in added_files(&mut results.effects, &asset) {
         file.method = tracks::method(&step.step, file);
+        file.empty = has_no_cues && file.role == FileRole::Subtitles;
+        if let (Step::Transcode(transcode), FileRole::Transcode) = (&step.step, file.role) {
+            let is_whole = transcode.keeps_times(info.duration);
+            file.timeline = Some(if is_whole { input.timeline } else { Timeline::Own });
+        }
     }
     if matches!(&step.step, Step::Transcode(transcode) if transcode.play) {
         // The input may be a file that shows only a part of the asset.
@@ -346,15 +359,6 @@ pub(super) async fn made(
         results.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
     }
     Ok(results)
-}
-
-/// Whether another task has made subtitles for an asset.
-async fn has_earlier_transcript(attempt: &Attempt, asset: &str) -> bool {
-    let Ok(record) = attempt.tasks.parts.library.record(asset).await else { return false };
-    record.files_of(FileRole::Subtitles).any(|stored| {
-        stored.file.track_origin() == TrackOrigin::Machine
-            && stored.file.task.as_ref() != Some(&attempt.task)
-    })
 }
 
 /// The id of an asset that a task makes, which is the same in every attempt.

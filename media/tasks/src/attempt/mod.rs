@@ -3,8 +3,9 @@
 //! Codemap: `input` the files that it reads; `written` subtitles that it reads instead; `work` the
 //! worker; `scenes` parts and highlights; `review` verdicts; `export` results into a bucket or
 //! folder; `keep` results into the library; `tracks` what they displace; `heritage` what new
-//! assets get from their sources.
+//! assets get from their sources; `disclosure` what results show that their sources hide.
 
+mod disclosure;
 mod export;
 mod heritage;
 mod input;

@@ -4,6 +4,7 @@ use media_library::superseded_files;
 use media_model::{
     asset::{AssetFile, FileRole},
     step::Step,
+    timeline::Timeline,
     track::{self, TrackMethod, TrackOrigin},
 };
 
@@ -20,26 +21,52 @@ pub(super) fn method(step: &Step, file: &AssetFile) -> Option<TrackMethod> {
     (file.role == FileRole::Subtitles).then_some(method)
 }
 
+/// Marks the `new` files of a step whose input lacks the asset's times. Returns the warning, if
+/// viewers would have got some of them as the asset's.
+pub(super) fn set_apart<'a>(new: impl Iterator<Item = &'a mut AssetFile>) -> Option<String> {
+    let mut is_missed = false;
+    for file in new {
+        file.timeline = Some(Timeline::Own);
+        is_missed |= file.is_track()
+            || matches!(file.role, FileRole::Rendition | FileRole::SpriteIndex | FileRole::Preview);
+    }
+
+    let cause = "their input has other times than the asset; an edit makes an asset of a part";
+    is_missed
+        .then(|| format!("the new files are stored, but the asset does not play them: {cause}"))
+}
+
 /// Whether the asset's other files bear on a new one.
 pub(super) fn has_rivals(file: &AssetFile) -> bool {
     file.is_track() || replaces(file, file)
 }
 
 /// An asset has one set of renditions, one of sprites, and one summary in each language. A machine
-/// replaces only a machine's tracks, and none that is pinned.
+/// replaces only a machine's tracks, and none that is pinned. What is made of an excerpt meets only
+/// what was made of the same.
 fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
     let is_of_machines = [new, old].iter().all(|it| it.track_origin() == TrackOrigin::Machine);
-    let has_same_language = !new.language.is_empty() && old.language == new.language;
+    let has_same_times = old.has_own_timeline() == new.has_own_timeline()
+        && (!new.has_own_timeline() || old.made_from == new.made_from);
+    let has_same_language =
+        !new.language.is_empty() && old.compared_language() == new.compared_language();
+    // The chapters of `split` have no language.
+    let is_same_division =
+        old.language.is_empty() && new.language.is_empty() && old.task != new.task;
     // Its language may have been detected wrongly.
     let is_same_transcript = old.method == new.method
         && matches!(new.method, Some(TrackMethod::Speech | TrackMethod::Picture))
         && old.task != new.task;
 
     new.role == old.role
+        && has_same_times
+        && (old.empty || !new.empty)
         && match new.role {
             FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex => true,
             FileRole::Subtitles | FileRole::Chapters => {
-                is_of_machines && !old.pinned && (has_same_language || is_same_transcript)
+                is_of_machines
+                    && !old.pinned
+                    && (has_same_language || is_same_transcript || is_same_division)
             }
             FileRole::Report => has_same_language,
             _ => false,
@@ -86,11 +113,12 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
         warnings.push(format!("viewers do not get the new files: {reason}"));
     }
 
-    for file in new {
+    for file in new.iter().filter(|file| file.can_be_offered()) {
         let language = file.track_language();
         let (subject, shown) = match file.role {
             FileRole::Subtitles => {
-                let shown = offered.iter().copied().find(|it| it.track_language() == language);
+                let is_rival = |it: &&AssetFile| it.compared_language() == file.compared_language();
+                let shown = offered.iter().copied().find(is_rival);
                 (format!("subtitles in {language}"), shown)
             }
             FileRole::Chapters => ("chapters".into(), track::chosen_chapters(&all)),
@@ -106,8 +134,11 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
         warnings.push(format!("the {subject} are stored, but viewers keep those that {reason}"));
     }
 
-    let is_gone = |old: &&&AssetFile| new.iter().all(|new| new.language != old.language);
-    let transcripts = replaced.iter().filter(|old| old.role == FileRole::Subtitles);
+    let is_gone = |old: &&&AssetFile| {
+        new.iter().all(|new| new.compared_language() != old.compared_language())
+    };
+    let transcripts =
+        replaced.iter().filter(|old| old.role == FileRole::Subtitles && old.can_be_offered());
     for old in transcripts.filter(is_gone) {
         let stale = if kept.iter().any(|it| it.is_translation()) {
             ", but earlier translations stay"
@@ -122,7 +153,8 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::{
-        AssetFile, FileRole, TrackMethod, TrackOrigin, replaced, replaces, unpin_outdated, warnings,
+        AssetFile, FileRole, TrackMethod, TrackOrigin, replaced, replaces, set_apart,
+        unpin_outdated, warnings,
     };
 
     fn transcript(task: &str, language: &str) -> AssetFile {
@@ -160,6 +192,44 @@ mod tests {
         let fresh = video("fresh", FileRole::Rendition, Some("erased"));
         assert_eq!(replaced(&old, &[&fresh]), [&shown, &hidden]);
         assert!(warnings(&old, &[&fresh]).is_empty());
+    }
+
+    #[test]
+    fn what_is_made_of_an_excerpt_replaces_only_what_was_made_of_the_same() {
+        use FileRole::{Chapters, Rendition, Report, Sprite, SpriteIndex, Subtitles};
+        for role in [Rendition, Sprite, SpriteIndex, Subtitles, Chapters, Report] {
+            let whole = AssetFile { role, ..transcript("first", "en") };
+            let of = |excerpt: &str| {
+                let made_from = Some(excerpt.into());
+                let mut file = AssetFile { role, made_from, ..transcript("second", "en") };
+                let warning = set_apart(std::iter::once(&mut file));
+                assert_eq!(warning.is_none(), matches!(role, Sprite | Report));
+                file
+            };
+
+            assert!(!replaces(&of("trailer"), &whole) && !replaces(&whole, &of("trailer")));
+            assert!(!replaces(&of("trailer"), &of("teaser")));
+            assert!(replaces(&of("trailer"), &of("trailer")) && replaces(&whole, &whole));
+        }
+    }
+
+    #[test]
+    fn a_transcript_without_cues_replaces_none_that_has_some() {
+        let empty = |task| AssetFile { empty: true, ..transcript(task, "und") };
+        let full = transcript("full", "en");
+
+        assert!(!replaces(&empty("new"), &full) && replaces(&empty("new"), &empty("old")));
+        assert!(replaces(&full, &empty("old")) && warnings(&[&empty("old")], &[&full]).is_empty());
+    }
+
+    #[test]
+    fn the_chapters_of_a_split_replace_those_of_an_earlier_task() {
+        let of =
+            |task| AssetFile { role: FileRole::Chapters, method: None, ..transcript(task, "") };
+        let uploaded = AssetFile { task: None, ..of("first") };
+
+        assert!(replaces(&of("second"), &of("first")));
+        assert!(!replaces(&of("second"), &of("second")) && !replaces(&of("second"), &uploaded));
     }
 
     #[test]

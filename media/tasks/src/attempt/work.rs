@@ -1,9 +1,6 @@
 //! The work of a step, from its inputs to results that only lack their commit.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    future::pending,
-};
+use std::{collections::BTreeMap, future::pending};
 
 use media_api::id;
 use media_inspect::HlsSource;
@@ -24,7 +21,9 @@ use platform_log::Update;
 use state_machine::library::{Event, Library};
 
 use super::{
-    Attempt, export,
+    Attempt,
+    disclosure::Disclosure,
+    export,
     heritage::Heritage,
     input::{self, Input},
     keep::{self, Results},
@@ -156,14 +155,13 @@ async fn process(
     } else {
         0
     })?;
-    let (mut inputs, mut further) = (BTreeMap::new(), Vec::new());
-    let mut assets = BTreeSet::new();
+    let mut further = Vec::new();
     for named in media_steps::inputs(&step.step) {
-        let Input { file, asset, .. } = attempt.input(task, &named).await?;
-        assets.extend(asset);
-        inputs.insert(named, file.path.clone());
-        further.push(file);
+        let input = attempt.input(task, &named).await?;
+        further.push((named, input));
     }
+    let inputs = further.iter().map(|(named, it)| (named.clone(), it.file.path.clone())).collect();
+    let assets = further.iter().filter_map(|(_, input)| input.asset.clone()).collect();
     let ancestry = Ancestry::of(attempt, task, (step, &input), assets).await?;
     if step.export().is_none() && !matches!(step.step, Step::Edit(_)) {
         ancestry.refuse_withheld()?;
@@ -174,7 +172,8 @@ async fn process(
     let mut results = process_film(attempt, task, step, (named, &input), work).await?;
     results.note_source(&input);
     heritage.pass_on(attempt, step, workspace, &mut results).await?;
-    Ok(results.with_ancestry(ancestry))
+    let disclosure = Disclosure::of((spec, &task.status), step, &input, &further);
+    Ok(results.with_ancestry(ancestry).with_disclosure(disclosure))
 }
 
 /// Does a step whose inputs are on this node. `named` is its input as the task names it.
@@ -232,10 +231,13 @@ async fn process_written(
         }
         other => run_on_words(attempt, other, work).await?,
     };
-    deliver(attempt, task, step, (&input, &film), made).await
+    let mut results = deliver(attempt, task, step, (&input, &film), made).await?;
+    results.note_source(&input);
+    Ok(results)
 }
 
-/// The film whose subtitles a step reads: the input of the steps that made them, or their asset.
+/// The film whose subtitles a step reads: the input of the steps that made them, the excerpt that
+/// they were made for, or their asset.
 fn film_of_subtitles(
     task: &Stored,
     (spec, step): (&TaskSpec, &StepSpec),
@@ -256,8 +258,9 @@ fn film_of_subtitles(
         spec.transcript_source(first),
         Some(TranscriptSource::Speech | TranscriptSource::Picture)
     );
-    let asset = subtitles.asset.clone().filter(|_| !reads_film);
-    Ok(asset.map_or_else(|| spec.input.clone(), MediaInput::Asset))
+    let excerpt = subtitles.transcode.clone().map(MediaInput::File);
+    let film = excerpt.or_else(|| subtitles.asset.clone().map(MediaInput::Asset));
+    Ok(film.filter(|_| !reads_film).unwrap_or_else(|| spec.input.clone()))
 }
 
 /// Stores what a step made where its output is.

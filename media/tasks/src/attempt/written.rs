@@ -82,7 +82,13 @@ impl Attempt {
         let input = self.beside(record, stored).await?;
         let webvtt = String::from_utf8_lossy(&read(&input).await?).into_owned();
         let language = stored.file.language.clone();
-        Ok(Written { input, webvtt, language, film: record.asset.info.clone() })
+        let film = if stored.file.has_own_timeline() {
+            let excerpt = input.transcode.as_ref().and_then(|id| record.file(id));
+            excerpt.and_then(|excerpt| excerpt.file.info.clone())
+        } else {
+            record.asset.info.clone()
+        };
+        Ok(Written { input, webvtt, language, film })
     }
 
     /// An input that is itself a subtitle file, perhaps as an earlier step exported it.

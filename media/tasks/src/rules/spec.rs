@@ -8,6 +8,7 @@ use media_model::{
     passage::HighlightSignal,
     step::{Adaptive, SplitBy, Step, StepKind, TranscriptSource},
     task::{FileNames, TaskCallback},
+    unit::Seconds,
 };
 use serde::{Deserialize, Serialize};
 
@@ -98,6 +99,12 @@ impl TaskSpec {
     /// The step whose result `step` reads.
     pub(crate) fn predecessor(&self, step: &StepSpec) -> Option<&StepSpec> {
         self.steps.get(step.predecessor()?)
+    }
+
+    /// Whether what `step` reads has the times of the task's input, which has this duration.
+    pub(crate) fn keeps_times_until(&self, step: &StepSpec, duration: Seconds) -> bool {
+        let mut earlier = std::iter::successors(self.predecessor(step), |it| self.predecessor(it));
+        earlier.all(|it| matches!(&it.step, Step::Transcode(it) if it.keeps_times(duration)))
     }
 
     /// Every input that callers named.

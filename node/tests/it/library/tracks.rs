@@ -38,6 +38,10 @@ fn a_corrected_track_keeps_its_name_and_stays_the_chosen_one() {
         let expected = json!([["en", "", false], ["fr", "SDH", true]]);
         assert_eq!(listed(&library, &asset, "subtitles").await, expected);
 
+        upload(&library, &format!("{asset}/subtitles/eng"), WEBVTT).ok().await;
+        let expected = json!([["fr", "SDH", true], ["eng", "", false]]);
+        assert_eq!(listed(&library, &asset, "subtitles").await, expected);
+
         upload(&library, &format!("{asset}/chapters?language=de"), WEBVTT).ok().await;
         upload(&library, &format!("{asset}/chapters"), WEBVTT).ok().await;
         assert_eq!(listed(&library, &asset, "chapters").await, json!([["de", "", true]]));

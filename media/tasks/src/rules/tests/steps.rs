@@ -3,6 +3,7 @@
 use media_model::{
     Fault, FaultKind,
     task::{StepFile, TaskState},
+    unit::Seconds,
 };
 use proto::{id::NodeId, time::LogTime};
 use serde_json::json;
@@ -27,6 +28,18 @@ fn pauses(ending: &Ending) -> Vec<u64> {
         pauses.push(status.steps[0].ready_at.0 / 1_000);
     }
     pauses
+}
+
+#[test]
+fn a_step_reads_the_times_of_the_input_only_if_no_step_before_it_cuts() {
+    let spec = spec(&json!([
+        { "kind": "transcode" },
+        { "kind": "transcode", "inputStep": 0, "parameters": { "start": 0.2 } },
+        { "kind": "transcode", "inputStep": 1 },
+        { "kind": "split", "inputStep": 2 },
+    ]));
+    let kept = spec.steps.iter().map(|step| spec.keeps_times_until(step, Seconds(6.0)));
+    assert_eq!(kept.collect::<Vec<_>>(), [true, true, false, false]);
 }
 
 #[test]
