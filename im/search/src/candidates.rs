@@ -29,6 +29,8 @@ use crate::{
 const DOCUMENTS_PER_LOOKUP: usize = 128;
 /// Pairs of a query that are looked up. Each reads dozens of terms; the rows decide on the others.
 const PAIRS_MAX: usize = 2;
+/// Terms of a query that are looked up. A pasted link has hundreds, and far fewer single it out.
+const TERMS_MAX: usize = 128;
 
 /// A [`MessagePlace`] whose conversation is its position in the query, which keeps the order.
 type Place = (LogTime, usize, Sequence);
@@ -91,7 +93,7 @@ fn words_query(query: &CandidateQuery<'_>) -> tantivy::Result<Box<dyn Query>> {
 
     let mut queries: Vec<Box<dyn Query>> = Vec::new();
     let mut pairs = 0;
-    for term in terms {
+    for term in terms.into_iter().take(TERMS_MAX) {
         match term.pair_pattern() {
             None => {
                 let term = Term::from_field_text(schema::TEXT, &term.text());

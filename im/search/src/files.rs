@@ -22,7 +22,7 @@ use crate::{
     update::{RemovalQuery, Update},
 };
 
-/// Raise it when terms, folding or the schema change: nodes then rebuild their indexes.
+/// Raise it when terms or the schema change: nodes then rebuild their indexes.
 const FORMAT: u32 = 1;
 /// So many segments of about one size are merged.
 const MERGE_SEGMENTS: usize = 8;
@@ -48,8 +48,8 @@ impl IndexFiles {
         }
 
         let index = tantivy::Index::open_in_dir(dir)?;
-        let Some(label) = index.load_metas()?.payload else {
-            // The node stopped before the first commit.
+        let Some(label) = index.load_metas()?.payload.filter(|label| has_own_folding(label)) else {
+            // The node stopped before the first commit, or was upgraded. Neither is a failure.
             fs::remove_dir_all(dir)?;
             return Self::create(dir, IdHasher { salt: new_salt });
         };
@@ -200,10 +200,19 @@ fn merge_policy() -> LogMergePolicy {
     policy
 }
 
-/// What a commit says of itself. Folding depends on the version of Unicode.
+/// What a commit says of itself.
 fn label(hasher: IdHasher, complete_before: LogTime) -> String {
-    let (unicode, ..) = char::UNICODE_VERSION;
-    format!("{} {} format {FORMAT}.{unicode}.{}", hasher.salt, complete_before.0, hasher.probe())
+    let format = format!("format {FORMAT}.{}", hasher.probe());
+    format!("{} {} {format} {}", hasher.salt, complete_before.0, folding_label())
+}
+
+fn folding_label() -> String {
+    let (rules, unicode) = state_chat::FOLDING_VERSION;
+    format!("folding {rules}.{unicode}")
+}
+
+fn has_own_folding(label: &str) -> bool {
+    label.ends_with(&folding_label())
 }
 
 /// `None` unless this program would write the same label.

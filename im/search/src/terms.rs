@@ -1,11 +1,10 @@
 //! Terms of a text, chosen so that any part of the text can be looked up.
 //!
-//! Each character of Chinese and Japanese, and each emoji, is a term. Between those and spaces lie
-//! runs of other characters. Every three in a row are a term, and so is a run of two, a *pair*. A
-//! run of one has no term, and rules no message out.
+//! Each character of Chinese, Japanese and Korean, and each emoji, is a term. Between those and
+//! spaces lie runs of other characters. Every three in a row are a term, and so is a run of two, a
+//! *pair*. A run of one has no term, and rules no message out.
 
-/// From the CJK radicals on, a character says enough by itself. Hangul is not among these, because
-/// folding takes its syllables apart.
+/// From the CJK radicals on, a character says enough by itself. Korean syllables are among these.
 const FIRST_ALONE: char = '\u{2e80}';
 /// The bits of a character's place in a [`TextTerm`].
 const CHAR_BITS: u32 = 21;

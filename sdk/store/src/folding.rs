@@ -1,61 +1,58 @@
-//! The form in which search compares texts. The rules are those of the server's matcher in
-//! `state-chat`, so that both searches find the same. A change needs a new `CACHE_VERSION`.
+//! The column in which search looks. Its rules are the server's, in `state-folding`.
 
-use icu_normalizer::DecomposingNormalizerBorrowed;
+use sdk_core::{model::Content, pb};
+use state_folding::{VERSION, searchable, without_marks};
 
-/// What is stored of a text: its folded form, and then that without accents if it has any. So a
+use crate::{
+    Store, StoreError,
+    rows::{decode, int},
+};
+
+/// Messages that are in memory at once while all are folded again.
+const BATCH_MESSAGES: usize = 500;
+
+/// What is stored of a content: its folded text, and then that without marks if it has any. So a
 /// word without accents matches letters with and without them, and one with accents only its own.
-pub(crate) fn searchable(text: &str) -> String {
-    let folded = folded(text);
+pub(crate) fn search_text(content: Option<&pb::Content>) -> String {
+    let folded = match content.and_then(|content| content.kind.as_ref()) {
+        Some(pb::content::Kind::Tip(tip)) if tip.kind == "renamed" => searchable(&tip.value),
+        _ => searchable(&Content::from(content.cloned()).plain_text()),
+    };
     let plain = without_marks(&folded);
     if plain == folded { folded } else { format!("{folded}\n{plain}") }
 }
 
-/// A text without case, and with letters and their marks apart (NFKD).
-pub(crate) fn folded(text: &str) -> String {
-    let mut folded = String::with_capacity(text.len());
-    for letter in DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars()) {
-        match letter {
-            // It would end the text for SQLite.
-            '\0' => folded.push(' '),
-            _ if letter.is_ascii() => folded.push(letter.to_ascii_lowercase()),
-            // Soft hyphen, zero-width space and non-joiner, word joiner and its predecessor.
-            '\u{ad}' | '\u{200b}' | '\u{200c}' | '\u{2060}' | '\u{feff}' => {}
-            // The dot of the Turkish capital I.
-            '\u{307}' if folded.ends_with('i') => {}
-            // What phones type for a straight apostrophe.
-            '\u{2018}' | '\u{2019}' | '\u{2bb}' | '\u{2bc}' => folded.push('\''),
-            // By way of the capital, so that a sharp s is ss, and both small sigmas are one.
-            _ => {
-                let capital = letter.to_lowercase().flat_map(char::to_uppercase);
-                folded.extend(capital.flat_map(char::to_lowercase));
-            }
+impl Store {
+    /// Folds all messages again, if the file has them by other rules. Its history stays.
+    pub(crate) fn renew_folding(&self) -> Result<(), StoreError> {
+        // It outlives the cache, since whatever fills that again has these rules.
+        self.execute("CREATE TABLE IF NOT EXISTS folding (rules INTEGER, unicode INTEGER)", [])?;
+        if self.exists("SELECT 1 FROM folding WHERE rules = ? AND unicode = ?", VERSION)? {
+            return Ok(());
         }
-    }
-    folded
-}
 
-/// A folded text without accents, also those that Unicode does not take apart from their letters.
-fn without_marks(folded: &str) -> String {
-    let mut plain = String::with_capacity(folded.len());
-    for letter in folded.chars() {
-        match letter {
-            'ł' => plain.push('l'),
-            'ø' => plain.push('o'),
-            'đ' | 'ð' => plain.push('d'),
-            'ħ' => plain.push('h'),
-            'æ' => plain.push_str("ae"),
-            'œ' => plain.push_str("oe"),
-            'þ' => plain.push_str("th"),
-            // Combining Diacritical Marks, Hebrew points, and Arabic tatweel, vowels and hamza.
-            '\u{300}'..='\u{36f}'
-            | '\u{591}'..='\u{5bd}'
-            | '\u{5bf}'..='\u{5c7}'
-            | '\u{640}'
-            | '\u{64b}'..='\u{65f}'
-            | '\u{670}' => {}
-            _ => plain.push(letter),
+        let transaction = self.connection.unchecked_transaction()?;
+        let mut after = Some(i64::MIN);
+        while let Some(id) = after {
+            after = self.fold_batch(id)?;
         }
+        self.execute("DELETE FROM folding", [])?;
+        self.execute("INSERT INTO folding VALUES (?, ?)", VERSION)?;
+        transaction.commit()?;
+        self.empty_log()
     }
-    plain
+
+    /// Folds some messages that follow an id, and returns the id of the last.
+    fn fold_batch(&self, after: i64) -> Result<Option<i64>, StoreError> {
+        let sql = "SELECT record, id FROM messages WHERE id > ? ORDER BY id LIMIT ?";
+        let texts: Vec<(i64, String)> = self.rows(sql, (after, int(BATCH_MESSAGES)), |row| {
+            let message: pb::Message = decode(row)?;
+            Ok((row.get(1)?, search_text(message.content.as_ref())))
+        })?;
+
+        for (id, text) in &texts {
+            self.execute("UPDATE messages SET text = ?2 WHERE id = ?1 AND text != ?2", (id, text))?;
+        }
+        Ok(texts.last().map(|(id, _)| *id))
+    }
 }

@@ -21,7 +21,7 @@ interface Found {
 /** The field and what was found. `open` is called with a conversation and the place in it. */
 export class SearchView {
   readonly element: HTMLElement;
-  private readonly field = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "60", autocomplete: "off", enterkeyhint: "search" } });
+  private readonly field = h("input", { attrs: { type: "search", "aria-label": t("searchMessages"), placeholder: t("searchMessages"), dir: "auto", maxlength: "680", autocomplete: "off", enterkeyhint: "search" } });
   private readonly rows = h("ul", { class: "talks", attrs: { "aria-label": t("found") } });
   private readonly note = h("p", { class: "empty", attrs: { role: "status" } });
   private readonly more: HTMLButtonElement;

@@ -37,6 +37,7 @@ pub(crate) const PURE: &[&str] = &[
     "sfu-relay",
     "state-rooms",
     "state-chat",
+    "state-folding",
     "state-machine",
     "storage-formats",
     "cluster-health",

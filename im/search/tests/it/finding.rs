@@ -48,25 +48,22 @@ fn parts_of_words_are_found_in_any_script_before_and_after_they_are_written() {
 }
 
 #[test]
-fn words_are_found_without_the_marks_that_people_leave_out() {
+fn the_shared_vectors_hold_in_memory_in_the_files_and_in_a_scan() {
+    let vectors = include_str!("../../../../tests/conformance/search-vectors.json");
+    let mut vectors: serde_json::Value = serde_json::from_str(vectors).unwrap();
+    let rows: Vec<(String, String, bool)> =
+        serde_json::from_value(vectors["texts"].take()).unwrap();
+
     let mut node = Node::started();
-    let cases = [
-        ("lukasz", "Łukasz"),
-        ("da nang", "Đà Nẵng"),
-        ("مرحبا", "مَرْحَبًا"),
-        ("احمد", "أحمد"),
-        ("שלום", "שָׁלוֹם"),
-        ("it's", "it’s"),
-        ("who’s", "who's"),
-        ("میخواهم", "می\u{200c}خواهم"),
-    ];
-    for (_, text) in cases {
+    for (_, text, _) in &rows {
         node.send("ada", "c:ada:bob", text);
     }
-    node.restart();
 
-    for (words, text) in cases {
-        assert_eq!(node.find("bob", words), [text], "{words}");
+    for place in ["in memory", "in the files"] {
+        for (words, text, is_found) in &rows {
+            assert_eq!(node.find("bob", words).contains(text), *is_found, "{words} {place}");
+        }
+        node.restart();
     }
 }
 

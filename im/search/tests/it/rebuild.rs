@@ -198,3 +198,20 @@ fn messages_beyond_the_memory_of_the_feed_are_taken_from_the_rows() {
     node.wait_until_complete();
     assert_eq!(node.compare(&search("bob", "big")), MESSAGES);
 }
+
+#[test]
+fn an_index_of_an_older_folding_is_built_again() {
+    let mut node = node_with_files();
+    let before = files(&node, "term");
+
+    // The label of 0.3.0 does not name its folding.
+    let path = node.dir().join("meta.json");
+    let mut meta: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    let (older, _) = meta["payload"].as_str().unwrap().split_once(" folding ").unwrap();
+    meta["payload"] = older.to_owned().into();
+    fs::write(&path, meta.to_string()).unwrap();
+
+    node.restart();
+    assert_eq!(node.find("ada", "letter"), ["first letter"]);
+    assert!(!before.is_empty() && before.iter().all(|file| !file.exists()));
+}

@@ -47,3 +47,27 @@ fn users_find_words_in_what_they_may_read_and_nowhere_else() {
         assert_eq!(last["next"], Value::Null);
     });
 }
+
+#[test]
+fn the_shared_vectors_hold_for_every_kind_of_content() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, _] = node.enroll(["ada", "bob"]).await;
+        ada.post("/v1/groups", json!({ "id": "team", "members": ["bob"] })).ok().await;
+        let device = ChatSocket::connect(&ada, "phone").await;
+
+        let vectors = include_str!("../../../../tests/conformance/search-vectors.json");
+        let mut vectors: Value = serde_json::from_str(vectors).unwrap();
+        let contents: Vec<(String, Value, bool)> =
+            serde_json::from_value(vectors["contents"].take()).unwrap();
+
+        for (words, content, is_found) in contents {
+            match content.pointer("/tip/value") {
+                Some(name) => ada.patch("/v1/groups/team", json!({ "name": name })).ok().await,
+                None => device.ok(ChatSocket::send_request("g:team", content.clone())).await,
+            };
+            let hits = found(&device, json!({ "words": words })).await;
+            assert_eq!(hits != json!([]), is_found, "{words} in {content}");
+        }
+    });
+}

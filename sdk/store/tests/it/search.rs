@@ -1,6 +1,7 @@
 //! Local search.
 
 use sdk_core::pb;
+use sdk_store::Store;
 
 use crate::fixtures::{gone, message, messages, store_with, texts};
 
@@ -31,29 +32,39 @@ fn search_finds_parts_of_words_in_any_script_newest_first() {
 }
 
 #[test]
-fn search_folds_as_the_server_does() {
-    let finds = |text, words| {
-        let store = store_with(&[messages([message(1, text)])]);
-        texts(&store.search(words, None, 10).unwrap()) == [text]
-    };
+fn search_passes_the_vectors_that_the_server_passes() {
+    let vectors = include_str!("../../../../tests/conformance/search-vectors.json");
+    let mut vectors: serde_json::Value = serde_json::from_str(vectors).unwrap();
+    let texts: Vec<(String, String, bool)> =
+        serde_json::from_value(vectors["texts"].take()).unwrap();
+    let contents: Vec<(String, pb::Content, bool)> =
+        serde_json::from_value(vectors["contents"].take()).unwrap();
 
-    for (text, words) in [
-        ("ラーメン", "ﾗｰﾒﾝ"),
-        ("Cafe\u{301} Bo\u{308}b", "café bob"),
-        ("한국어", "\u{1112}\u{1161}\u{11ab}"),
-        ("Việt", "viet"),
-        ("İstanbul", "istanbul"),
-        ("ёлка", "елка"),
-        ("Straße", "STRASSE"),
-        ("Łukasz in Đà Nẵng", "lukasz da nang"),
-        ("مَرْحَبًا", "مرحبا"),
-        ("שָׁלוֹם", "שלום"),
-        ("it\u{2019}s hy\u{ad}phen", "it's hyphen"),
-    ] {
-        assert!(finds(text, words), "{words} in {text}");
+    let finds = |words: &str, message| {
+        !store_with(&[messages([message])]).search(words, None, 10).unwrap().is_empty()
+    };
+    for (words, text, is_found) in texts {
+        assert_eq!(finds(&words, message(1, &text)), is_found, "{words} in {text}");
     }
-    assert!(!finds("cafe", "café"));
-    assert!(!finds("café", "ecafe"));
+    for (words, content, is_found) in contents {
+        let message = pb::Message { content: Some(content), ..message(1, "") };
+        assert_eq!(finds(&words, message), is_found, "{words}");
+    }
+}
+
+#[test]
+fn messages_that_were_folded_by_other_rules_are_folded_again() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let path = folder.path().join("chat.db");
+    let all = messages((1..=501).map(|seq| message(seq, "바다")));
+    Store::open(&path, "ada").unwrap().commit(&[all]).unwrap();
+
+    let older = "UPDATE messages SET text = 'apart'; DROP TABLE folding";
+    rusqlite::Connection::open(&path).unwrap().execute_batch(older).unwrap();
+
+    let store = Store::open(&path, "ada").unwrap();
+    assert_eq!(store.search("바다", None, 1_000).unwrap().len(), 501);
+    assert!(store.search("apart", None, 1).unwrap().is_empty());
 }
 
 #[test]
