@@ -50,6 +50,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::{
     config::{Config, ConfigError},
     quiet::is_quiet,
+    rest::personal_data,
 };
 use self::{dispatcher::DispatchWorker, reminders::ReminderWorker, service::Service};
 

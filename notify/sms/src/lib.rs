@@ -45,12 +45,14 @@ use platform_http::{Error, rest::Endpoints};
 use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
+    im::UserId,
     level::Level,
     store::View,
 };
+use serde_json::{Value, json};
 use state_machine::{
     jobs::Jobs,
-    sms::{Channel, Command, Dispatch, Output},
+    sms::{Channel, Command, Dispatch, Output, phones},
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -95,6 +97,16 @@ impl Sms {
     #[must_use]
     pub fn endpoints(&self) -> Endpoints<()> {
         rest::endpoints().with_state(self.clone())
+    }
+
+    /// A user's phone number, for the export of that person. It is `null` if it is sealed under a
+    /// secret that this node does not have.
+    #[must_use]
+    pub fn personal_data(&self, rows: &dyn View, user: &UserId) -> Value {
+        let Some(phone) = phones::of_user(rows, user) else { return json!({}) };
+        let number = self.current_setup().and_then(|setup| setup.keys.open_number(&phone.sealed));
+        let number = number.map(|number| number.e164());
+        json!({ "phone": { "number": number, "since": phone.since.0.to_string() } })
     }
 
     /// Applies a checked configuration.

@@ -19,7 +19,8 @@ use proto::{
     level::Level,
     store::View,
 };
-use state_machine::push::Kind;
+use serde_json::{Value, json};
+use state_machine::push::{self, Kind};
 
 use crate::{dispatcher::DispatchWorker, service::Service};
 
@@ -89,6 +90,14 @@ const WITHDRAW_REMINDER: Operation = Operation::new(
     "Done",
     "Removes the reminder with this endpoint. Needs the reminderToken of the stream's card.",
 );
+
+/// A user's settings and targets as the routes show them, for the export of that person.
+#[must_use]
+pub fn personal_data(rows: &dyn View, user: &UserId) -> Value {
+    let own = push::targets(rows, user).into_iter();
+    let own: Vec<pb::PushTarget> = own.map(|target| targets::to_wire(rows, target)).collect();
+    json!({ "pushSettings": settings::to_wire(push::settings(rows, user)), "pushTargets": own })
+}
 
 pub(crate) fn endpoints() -> Endpoints<DispatchWorker> {
     Endpoints::default()

@@ -108,7 +108,7 @@ fn minutes(text: &str) -> Option<u16> {
     (total <= 24 * 60).then_some(total % (24 * 60))
 }
 
-fn to_wire(settings: Settings) -> pb::PushSettings {
+pub(super) fn to_wire(settings: Settings) -> pb::PushSettings {
     let preview = match settings.preview {
         Preview::All => pb::PushPreview::All,
         Preview::Sender => pb::PushPreview::Sender,

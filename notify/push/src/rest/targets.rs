@@ -162,7 +162,10 @@ fn to_spec(address: Address) -> pb::PushTargetSpec {
     }
 }
 
-fn to_wire(rows: &dyn View, Target { id, address, registered_at, .. }: Target) -> pb::PushTarget {
+pub(super) fn to_wire(
+    rows: &dyn View,
+    Target { id, address, registered_at, .. }: Target,
+) -> pb::PushTarget {
     let mut target = pb::PushTarget {
         device: id.device.to_string(),
         kind: wire_kind(address.kind()),

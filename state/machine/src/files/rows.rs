@@ -143,7 +143,8 @@ pub(super) fn expiry_key(at: LogTime, id: FileId) -> Vec<u8> {
     [&at.0.to_be_bytes()[..], &id.0].concat()
 }
 
-fn write(tx: &mut Transaction<'_>, file: &File) {
+/// Writes a file that has no row, and enters it in no listing.
+pub(super) fn write(tx: &mut Transaction<'_>, file: &File) {
     FILES.put(tx, &file.id.0, file);
     if let Some(at) = file.expires_at {
         EXPIRIES.put(tx, &expiry_key(at, file.id), &(at, file.id));

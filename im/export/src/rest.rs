@@ -1,0 +1,131 @@
+//! Asking for an export, and for how far it is.
+
+use axum::{
+    Json,
+    extract::{FromRef, State},
+};
+use im_core::{requests, wire::pb};
+use im_server::{Chat, ServiceContext, rest::ChatRestRequest};
+use platform_http::{
+    Error,
+    rest::{Endpoints, Operation, PathParameters},
+};
+use proto::error::{ErrorCode, NodeError};
+use state_machine::{
+    exports::{self, Command, Export, ExportId, Exports, Requester, Stage},
+    files::{Address, File},
+    jobs::Status,
+};
+
+const EXPORT: &str = "/v1/accounts/{user}/export";
+
+const START: Operation = Operation {
+    query: &["as"],
+    ..Operation::new(
+        ("POST", EXPORT),
+        None,
+        "AccountExport",
+        "Starts the export of a person's data as a ZIP file. For the user once a day, and for back \
+         ends at any time.",
+    )
+};
+const SHOW: Operation = Operation {
+    query: &["as"],
+    ..Operation::new(
+        ("GET", EXPORT),
+        None,
+        "AccountExport",
+        "Returns how far the caller's export of a person is, and then its link, for 24 hours.",
+    )
+};
+
+/// The state of the handlers.
+#[derive(Clone)]
+struct Api(ServiceContext);
+
+impl FromRef<Api> for Chat {
+    fn from_ref(Api(context): &Api) -> Self {
+        context.chat.clone()
+    }
+}
+
+pub(crate) fn endpoints(context: &ServiceContext) -> Endpoints<()> {
+    Endpoints::default().route(START, start).route(SHOW, show).with_state(Api(context.clone()))
+}
+
+async fn start(
+    State(Api(context)): State<Api>,
+    PathParameters(user): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::AccountExport>, Error> {
+    let id = callers_export(&request, &user)?;
+    context.submit::<Exports>(&Command::Request(id.clone())).await?;
+    describe(&context, id).await.map(Json)
+}
+
+async fn show(
+    State(Api(context)): State<Api>,
+    PathParameters(user): PathParameters<String>,
+    request: ChatRestRequest,
+) -> Result<Json<pb::AccountExport>, Error> {
+    let id = callers_export(&request, &user)?;
+    context.log.linearizable().await?;
+    describe(&context, id).await.map(Json)
+}
+
+/// A back end that acts as a user has that user's export, and that user's limits.
+fn callers_export(request: &ChatRestRequest, user: &str) -> Result<ExportId, Error> {
+    request.query(START.query)?;
+    let user = requests::user(user)?;
+    match &request.caller.user {
+        None => Ok(ExportId { user, requester: Requester::Backend }),
+        Some(caller) if *caller == user => Ok(ExportId { user, requester: Requester::User }),
+        Some(_) => Err(NodeError::from(ErrorCode::ChatNotPermitted).into()),
+    }
+}
+
+async fn describe(context: &ServiceContext, id: ExportId) -> Result<pb::AccountExport, Error> {
+    let (wanted, now) = (id.clone(), context.log.log_time());
+    let found = context.log.read(move |rows| {
+        let export = exports::get(rows, &wanted).filter(|export| export.expires_at > now)?;
+        let file = export.ready_file(rows);
+        Some((export, file))
+    });
+    let missing = || NodeError::new(ErrorCode::NotFound, "there is no export, or its time is over");
+    let (export, file): (Export, Option<File>) = found.await?.ok_or_else(missing)?;
+
+    let described = pb::AccountExport {
+        user: id.user.to_string(),
+        requested_at: export.requested_at.0,
+        ..pb::AccountExport::default()
+    };
+    let Some(file) = file else {
+        return Ok(match failure(context, &id, &export) {
+            Some(error) => pb::AccountExport { state: "failed".into(), error, ..described },
+            None => pb::AccountExport { state: "preparing".into(), ..described },
+        });
+    };
+
+    let left = export.expires_at.since(now);
+    Ok(pb::AccountExport {
+        state: "ready".into(),
+        url: context.chat.links.sign_for(Address::original(file.id), &file.name, left),
+        bytes: file.charged_bytes,
+        expires_at: export.expires_at.0,
+        ..described
+    })
+}
+
+/// Why an export without a file will get none.
+fn failure(context: &ServiceContext, id: &ExportId, export: &Export) -> Option<String> {
+    if let Stage::Ready(_) = export.stage {
+        return Some("its file is lost".into());
+    }
+
+    match id.job(&context.log.state()).map(|job| &job.status) {
+        Some(Status::Finished { result: Err(error), .. }) => Some(error.clone()),
+        // If the job has succeeded, the row was read a moment before.
+        Some(Status::Queued { .. } | Status::Running(_) | Status::Finished { .. }) => None,
+        None => Some("it could not be written".into()),
+    }
+}
