@@ -243,6 +243,29 @@ extended("an operator disables an account, whose socket closes, and ends single 
   operator.assertSound();
 });
 
+extended("an operator exports a person, deletes their messages, and erases them", shared, async ({ later }) => {
+  const node = cluster.nodes.get(1);
+  for (const user of ["leaver", "stayer"]) await signUp(node, user);
+  const asLeaver = (method, path, body) => ok(node, method, `${path}?as=leaver`, { token: backendToken(), body });
+  await asLeaver("POST", "/messages", { user: "stayer", content: { text: { text: "last words" } } });
+
+  const operator = await Operator.enters(cluster.nodes.get(2), later);
+  await operator.press("Accounts", "nav");
+  await operator.press("Data", operator.row("leaver", "Accounts"));
+  await operator.press("Export data");
+  const link = await operator.page.waitForSelector(`${detail("Accounts")} a[download]`);
+  assert.match(await (await fetch(await link.evaluate(({ href }) => href))).text(), /^PK.*last words/s);
+  await operator.inspect("personal-data");
+
+  await operator.pressSurely("Delete all messages", detail("Accounts"));
+  const history = async () => JSON.stringify(await asLeaver("GET", "/conversations/c:leaver:stayer/messages"));
+  await until("the message to go", async () => !(await history()).includes("last words"));
+  await operator.pressSurely("Erase person", detail("Accounts"));
+  await operator.reads("These nodes have yet to purge their files", detail("Accounts"));
+  await operator.rowReads("leaver", "Accounts", "deleted");
+  operator.assertSound();
+});
+
 extended("an operator mutes and removes a participant, whichever node carries the call", shared, async ({ later, room }) => {
   const ada = later(await shared.chromium.join(cluster.nodes.get(3), room, "ada", { publish: ["microphone"] }));
   later(await shared.chromium.join(cluster.nodes.get(3), room, "bob"));

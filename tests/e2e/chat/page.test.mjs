@@ -323,6 +323,26 @@ extended("the account's page sets picture, privacy and password, logs a device o
   await inspect(phone, "login");
 });
 
+extended("a user downloads their data, and erases the account with its messages", shared, async ({ later }) => {
+  const { teacher, pupil, chat } = await accounts();
+  await say(teacher, chat, "last words");
+  const phone = await visit(teacher, later, PHONE);
+  await phone.press("Me", ".tabs");
+  await phone.press("Get a copy");
+  const link = await phone.page.waitForSelector(".account-section a[download]");
+  assert.match(await (await fetch(await link.evaluate(({ href }) => href))).text(), /^PK.*last words/s);
+  await link.scrollIntoView();
+  await inspect(phone, "export");
+
+  await phone.press("Delete account");
+  await phone.tap("dialog input[name=erase]");
+  await inspect(phone, "erasure");
+  await phone.type("Type", teacher);
+  await phone.reads("Sign up");
+  const history = async () => JSON.stringify(await as(pupil, "GET", `/conversations/${chat}/messages`));
+  await until("the message to be erased", async () => !(await history()).includes("last words"));
+});
+
 extended("the page speaks Arabic from right to left, and German in the dark", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
   await say(pupil, chat, "صباح الخير");

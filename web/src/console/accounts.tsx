@@ -1,4 +1,4 @@
-// Account administration: search, disable, end logins.
+// Account administration: search, disable, end logins, export and erase.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -12,6 +12,7 @@ import { beginningWith, useSearch } from "./kit/search";
 import { stateColumn, word } from "./kit/states";
 import { type Say, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
+import { PersonalData } from "./personal-data";
 
 interface Account {
   user: string;
@@ -32,12 +33,12 @@ interface Device {
 export function AccountsTab({ api, say }: TabProps): JSX.Element {
   const [search, form] = useSearch({ label: t("userBegins"), button: t("find") }, say);
   const list = useLongList(beginningWith<Account>(api, "accounts", ({ user }) => user, search.text), [search], say, Infinity);
-  const [open, setOpen] = useState<string>();
+  const [open, setOpen] = useState<{ user: string; part: "logins" | "data" }>();
 
   const set = (user: string, disabled: boolean) => () => api.ask("PATCH", `/v1/accounts/${encodeURIComponent(user)}/state`, { disabled }).then(list.reload);
   const buttons = (account: Account) => (
     <>
-      <Action text={t("logins")} about={account.user} work={() => setOpen(account.user)} say={say} />
+      <Action text={t("logins")} about={account.user} work={() => setOpen({ user: account.user, part: "logins" })} say={say} />
       {stateOf(account) === "disabled" ? (
         <Action text={t("enable")} about={account.user} work={set(account.user, false)} say={say} needs="moderator" />
       ) : (
@@ -50,7 +51,9 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
     stateColumn(t("state"), stateOf),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
     { cell: (account) => stateOf(account) !== "deleted" && buttons(account) },
+    { cell: ({ user }) => <Action text={t("personalData")} about={user} work={() => setOpen({ user, part: "data" })} say={say} /> },
   ];
+  const shown = list.rows?.find(({ user }) => user === open?.user);
 
   const empty = search.text === "" ? t("noAccounts") : t("noAccountBegins", { text: search.text });
   return (
@@ -58,7 +61,8 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
       {form}
       <Table label={t("accounts")} columns={columns} rows={list.rows} rowKey={({ user }) => user} empty={empty} finds={false} />
       {list.buttons}
-      {open !== undefined && <Logins key={open} api={api} say={say} user={open} />}
+      {open?.part === "logins" && <Logins key={open.user} api={api} say={say} user={open.user} />}
+      {open?.part === "data" && shown && <PersonalData key={shown.user} api={api} say={say} user={shown.user} isDeleted={stateOf(shown) === "deleted"} changed={list.reload} />}
     </section>
   );
 }

@@ -1,4 +1,4 @@
-// Group administration: list and remove members, dismiss.
+// Group administration: list and remove members and their messages, dismiss.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -69,17 +69,21 @@ function Members({ api, say, id, dismissed }: { api: Api; say: Say; id: string; 
     if (refused !== undefined) throw new Refusal(409, String(refused.code), refused.message ?? t("wasRefused"), t("loadMembersAgain"));
     await Promise.all([reloadGroup(), list.reload()]);
   };
+  const [swept, setSwept] = useState<string>();
+  const removeMessages = (user: string) => api.ask("DELETE", `${path}/members/${encodeURIComponent(user)}/messages`).then(() => setSwept(user));
   const columns: Column<Member>[] = [
     { title: t("user"), value: ({ user }) => user },
     { title: t("role"), value: ({ role = "member" }) => word(role.replace("ROLE_", "")) },
     timeColumn(t("since"), ({ joinedAt }) => joinedAt),
     { cell: ({ user, role }) => role !== "ROLE_OWNER" && <Action text={t("remove")} question={t("reallyRemove")} about={user} work={() => remove(user)} say={say} needs="moderator" /> },
+    { cell: ({ user }) => <Action text={t("removeMessages")} question={t("reallyRemoveMessages")} about={user} work={() => removeMessages(user)} say={say} needs="moderator" /> },
   ];
 
   const dismiss = <Action text={t("dismissGroup")} question={t("reallyDismiss")} work={() => api.ask("DELETE", path).then(dismissed)} say={say} needs="moderator" />;
   return (
     <Detail title={facts(group?.name || id, group && t("memberCount", { count: group.members ?? 0 }))} buttons={dismiss} isChosen>
       <Table label={t("members")} columns={columns} rows={list.rows} rowKey={({ user }) => user} empty={t("nobodyIn")} />
+      {swept !== undefined && <p class="about" role="status">{facts(swept, t("removalBegun"))}</p>}
       {list.buttons}
     </Detail>
   );

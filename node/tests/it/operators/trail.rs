@@ -233,3 +233,33 @@ fn the_hosts_of_a_meeting_share_one_limit_whatever_they_call_themselves() {
         assert_eq!(targets(&node, "actor=teacher").await, ["room=hall"]);
     });
 }
+
+#[test]
+fn exports_erasures_and_removals_are_recorded_and_need_their_roles() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        add_operator(&node, "day", "admin").await;
+        prepare(&node).await;
+        let (admin, moderator) = (sign_in(&node, "day").await, sign_in(&node, "night").await);
+
+        let actions = [
+            ("POST", "/v1/accounts/pupil-1/export"),
+            ("GET", "/v1/accounts/pupil-1/export"),
+            ("DELETE", "/v1/accounts/pupil-1?erase=true"),
+        ];
+        moderator.delete("/v1/accounts/pupil-1/messages").ok().await;
+        for (method, path) in actions {
+            pass(SECOND).await;
+            assert_eq!(moderator.request(method, path, Value::Null).refused().await, (403, 1021));
+            admin.request(method, path, Value::Null).ok().await;
+        }
+
+        let expected = [
+            "night | operator | DELETE /v1/accounts/{user}/messages | user=pupil-1 | done",
+            "day | operator | POST /v1/accounts/{user}/export | user=pupil-1 | done",
+            "day | operator | GET /v1/accounts/{user}/export | user=pupil-1 | done",
+            "day | operator | DELETE /v1/accounts/{user} | user=pupil-1 erase=true | done",
+        ];
+        assert_eq!(lines(&read_trail(&node, "text=pupil-1&outcome=done").await), expected);
+    });
+}

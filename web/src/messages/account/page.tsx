@@ -11,6 +11,7 @@ import { Avatar, Button, Field, Foreign, Note, Submit, useClient, useWork } from
 import type { Notifier } from "../notify/notifier";
 import { NotificationsView } from "../notify/view";
 import { choosePresence, keptPresence, STATUSES } from "../presence";
+import { ExportData } from "./data_export";
 import { PhoneNumberView } from "./number";
 import { DeleteAccount, Devices, Password } from "./security";
 
@@ -53,6 +54,7 @@ export class AccountPage {
         <Language />
         <Password client={client} />
         <Devices client={client} />
+        <ExportData client={client} />
         <DeleteAccount client={client} />
       </>,
       this.parent,

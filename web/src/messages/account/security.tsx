@@ -94,9 +94,10 @@ export function DeleteAccount({ client }: { client: Client }): JSX.Element {
 /** The server then closes the socket, which brings the login form back. */
 function Deletion({ client, close }: { client: Client; close: () => void }): JSX.Element {
   const { note, submit } = useWork();
-  const remove = submit(async ({ user = "" }) => {
+  const remove = submit(async ({ user = "", erase }) => {
     if (user.trim() !== client.user) return t("notYourUserName");
-    return client.rest.ask("DELETE", accountPath(client)).then(close);
+    await (erase === undefined ? client.rest.ask("DELETE", accountPath(client)) : client.personalData.eraseAccount());
+    return close();
   });
 
   return (
@@ -105,6 +106,10 @@ function Deletion({ client, close }: { client: Client; close: () => void }): JSX
       <Field label={t("typeUserName", { user: client.user })}>
         <input name="user" type="text" autocapitalize="none" autocomplete="off" spellcheck={false} required />
       </Field>
+      <label class="switch">
+        <input type="checkbox" name="erase" />
+        {t("alsoErase")}
+      </label>
       <Submit text={t("deleteForGood")} look="primary" />
       <Note text={note} />
     </form>
