@@ -44,10 +44,10 @@ export function PersonalData({ isDeleted, changed, ...part }: PartProps & { isDe
   const remove = () => api.ask("DELETE", `${accountPath(user)}/messages`).then(() => setRemoving(true));
   const erase = () => api.ask("DELETE", `${accountPath(user)}?erase=true`).then(changed).then(reload);
   const buttons = erasure === null && (
-    <>
+    <div class="actions">
       <Action text={t("removeMessages")} question={t("reallyRemoveMessages")} about={user} work={remove} say={say} needs="moderator" />
       <Action text={t("erasePerson")} question={t("reallyErase")} about={user} work={erase} say={say} needs="admin" />
-    </>
+    </div>
   );
 
   return (
@@ -71,7 +71,7 @@ function Export({ api, say, user }: PartProps): JSX.Element {
         {latest?.state === "failed" && t("exportFailed", { cause: latest.error ?? "" })}
         {latest?.state === "ready" && <a href={fileLink(api.url(""), latest.url ?? "")} download>{t("downloadExport", { time: time(latest.expiresAt) })}</a>}
       </p>
-      {!isPreparing && <Action text={t("startExport")} about={user} work={() => api.ask<AccountExport>("POST", path).then(setLatest)} say={say} needs="admin" />}
+      <div>{!isPreparing && <Action text={t("startExport")} about={user} work={() => api.ask<AccountExport>("POST", path).then(setLatest)} say={say} needs="admin" />}</div>
     </>
   );
 }
