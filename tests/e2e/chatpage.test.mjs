@@ -62,7 +62,7 @@ scenario("two users become friends and write to each other, and the unread count
 extended("a reload keeps the log-in, the conversation and its place", shared, async ({ later }) => {
   const { ana, ben } = await friends(later);
   for (let n = 1; n <= 70; n += 1) await ben.say(`line ${n}`);
-  await until("all lines to be stored", async () => (await ben.page.$$("[data-tick=sending]")).length === 0);
+  await ana.reads("70", ".tabs");
   await ana.openChat(ben.name);
   await ana.hears("70 unread messages");
   await ana.press("Go to the latest message");
