@@ -65,6 +65,8 @@ impl World {
             };
             world.chat(None, Action::Account { user: user(name), action });
         }
+        let settings = Settings { recall_within: 120 * HOUR, ..Settings::default() };
+        world.chat(None, Action::Configure(settings));
         world
     }
 
@@ -124,7 +126,11 @@ impl World {
         self.chat(None, Action::Message { conversation: private(), seq: Sequence(seq), action });
     }
 
+    /// Its sender recalls a message, however old it is.
     fn recall(&mut self, seq: u64) {
+        let settings = Settings { recall_within: 1_000 * HOUR, ..Settings::default() };
+        self.chat(None, Action::Configure(settings));
+
         let message = state_chat::ChatRows(&self.replica.rows).message(&private(), Sequence(seq));
         let sender = message.and_then(|message| message.sender).unwrap();
         let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
@@ -182,7 +188,7 @@ fn a_scheduled_message_holds_its_file_and_hands_it_to_the_message() {
         assert_eq!(world.references(ONE), Some(1));
     }
 
-    world.change(1, MessageAction::Withdraw { how: RemovalReason::Deleted });
+    world.recall(1);
     world.check_ends();
 }
 
@@ -257,13 +263,21 @@ fn a_forwarded_file_stays_until_its_last_message_is_recalled() {
 #[test]
 fn a_moderator_deletes_a_file_with_the_last_message_that_holds_it() {
     let mut world = World::with_file();
-    world.send("ada", private(), content(ONE), None);
     world.send("bob", private(), content(ONE), None);
+    world.send("ada", private(), content(ONE), None);
 
     world.change(1, MessageAction::Withdraw { how: RemovalReason::Deleted });
     assert_eq!(world.references(ONE), Some(1));
     world.change(2, MessageAction::Withdraw { how: RemovalReason::Deleted });
     assert_eq!(tombstone(&world.replica.rows, ONE), Some(Tombstone::Deleted));
+}
+
+#[test]
+fn a_moderator_does_not_delete_the_file_of_another_user_that_a_message_names() {
+    let mut world = World::with_file();
+    world.send("bob", private(), content(ONE), None);
+    world.change(1, MessageAction::Withdraw { how: RemovalReason::Deleted });
+    world.check_ends();
 }
 
 #[test]
