@@ -20,7 +20,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{GroupContext, Rank, info};
+use super::{GroupContext, Rank, channel, info};
 use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
 
 /// How many of those who were removed are named in the conversation.
@@ -102,6 +102,7 @@ pub(crate) fn remove(
 ) -> Result<Reply, Reject> {
     open.at_least(Role::Admin)?;
     check::within(Part::List, users.len(), PAGE_MAX)?;
+    channel::check_removal(tx, open.id, users.len())?;
     let mut failed = Vec::new();
     let mut removed = Vec::new();
     for user in users {
@@ -221,6 +222,7 @@ pub(crate) fn transfer(
     if open.group.owner.as_ref() == Some(to) {
         return Ok(Reply::Done);
     }
+    channel::check_new_owner(tx, open.id, to)?;
     set_owner(tx, open, to);
     Ok(Reply::Done)
 }

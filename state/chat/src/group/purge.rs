@@ -84,10 +84,16 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
     let own: Vec<(ConversationId, UserConversation)> =
         tx::rows(tx, &prefix, count, |rest| rest.conversation());
     if !own.is_empty() {
+        let mut used = 0;
         for (conversation, own) in &own {
+            used +=
+                ROWS_EACH + conversation.group().map_or(0, |id| channel::rows_of_leaving(tx, id));
             end_conversation(tx, user, conversation, own);
+            if used >= budget {
+                break;
+            }
         }
-        return (own.len() * ROWS_EACH, false);
+        return (used, false);
     }
     tx.remove(key::friend_groups(user));
     let mut used = tx.remove_prefix(&key::of_user(table::BLOCK, user), budget);

@@ -9,8 +9,9 @@ use proto::{
         UserId,
         command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
         group::GroupInfo,
-        limit::CHANNELS_MAX,
+        limit::{CHANNELS_MAX, GROUPS_MAX},
         query::GroupView,
+        reject::{LimitKind, Part},
     },
     store::Batch,
     time::LogTime,
@@ -206,6 +207,59 @@ fn channels_get_the_heir_of_their_community_and_end_with_it() {
         assert_eq!(members(&world, "news") + &members(&world, "back"), "");
         assert_eq!(ChatRows(&world.rows).channels(&group("town")), []);
     }
+}
+
+#[test]
+fn a_removal_takes_fewer_users_the_more_channels_it_reaches() {
+    let mut world = town();
+    for number in 2..20 {
+        world.on_group("ada", &format!("c{number}"), new_channel("town", None)).unwrap();
+    }
+    let remove = |count| GroupAction::Remove {
+        users: (0..count).map(|number| user(&format!("u{number}"))).collect(),
+        ban_until: None,
+    };
+
+    world.on_group("ada", "town", remove(50)).unwrap();
+    let too_long = Err(Reject::Length { part: Part::List, bytes: 51, limit: 50 });
+    assert_eq!(world.on_group("ada", "town", remove(51)), too_long);
+}
+
+#[test]
+fn a_community_is_not_given_to_a_member_without_room_for_its_private_channels() {
+    let world = town();
+    let transfer_to_full = |id: &str| {
+        let counts = proto::im::account::AccountCounts { groups: GROUPS_MAX, ..Default::default() };
+        let mut batch = Batch::new();
+        batch.put(crate::key::account_counts(&user(id)).into_bytes(), crate::tx::encode(&counts));
+
+        let action = GroupAction::Transfer { to: user(id) };
+        let command =
+            Command { actor: BACKEND, action: Action::Group { group: group("town"), action } };
+        crate::apply(&world.rows, world.at, &command, &mut batch).map(|output| output.reply)
+    };
+
+    let full = Err(Reject::TooMany { what: LimitKind::Groups, limit: GROUPS_MAX });
+    assert_eq!(transfer_to_full("dan"), full);
+    assert_eq!(transfer_to_full("cyd"), Ok(Reply::Done), "Cyd is in all channels");
+}
+
+#[test]
+fn housekeeping_counts_the_channels_that_a_deleted_account_leaves() {
+    let mut world = World::of(["ada", "bob"]);
+    for community in ["a", "b"] {
+        world.on_group("ada", community, new_group(GroupKind::Community, users(["bob"]))).unwrap();
+        for number in 0..4 {
+            let id = format!("z{community}{number}");
+            world.on_group("ada", &id, new_channel(community, None)).unwrap();
+        }
+    }
+
+    world.account("bob", AccountAction::Delete).unwrap();
+    world.act(BACKEND, Action::Expire { rows: 50 }).unwrap();
+    assert_eq!([members(&world, "za0"), members(&world, "zb0")], ["ada*", "ada* bob"]);
+    world.keep_house();
+    assert_eq!(members(&world, "zb0"), "ada*");
 }
 
 #[test]

@@ -114,9 +114,13 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     {
         remove(tx, group);
     }
+    let is_removal =
+        matches!(change.command.action, Action::Group { action: GroupAction::Remove { .. }, .. });
     for event in change.events {
         match event {
             Event::Dismissed { group } => remove(tx, group),
+            // A removal from a community is one from its channels too.
+            Event::Left { group, .. } if is_removal => remove(tx, group),
             Event::Left { group, .. }
             | Event::GroupChanged { group, part: GroupPart::Info | GroupPart::Members, .. } => {
                 let maker = maker(tx, group);
@@ -134,7 +138,7 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
     }
 }
 
-/// Whether an action took the right to invite from somebody who may have seen the link.
+/// Whether an action took the right to invite from a member who may have seen the link.
 fn takes_right_of_reader(
     tx: &Transaction<'_>,
     group: &GroupId,
@@ -145,9 +149,6 @@ fn takes_right_of_reader(
         || ChatRows(tx).group(group).is_some_and(|one| one.rules.invite == InviteRule::Members);
     let is_news = tx.level >= Level::RELEASE_0_4 && !events.is_empty();
     match action {
-        GroupAction::Remove { .. } => {
-            events.iter().any(|event| matches!(event, Event::Left { .. }))
-        }
         GroupAction::SetRules(_) | GroupAction::SetRole { role: Role::Member, .. } => {
             !is_for_members()
         }

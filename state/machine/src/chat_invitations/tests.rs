@@ -7,7 +7,7 @@ use proto::{
     im::{
         self, Actor, Body, ClientKey, Content, ConversationId, Credential, GroupKind, Reply,
         Sequence, UserId,
-        command::{AccountAction, GroupAction, NewGroup, RelationAction, Send},
+        command::{AccountAction, GroupAction, NewChannel, NewGroup, RelationAction, Send},
     },
 };
 use state_chat::ChatRows;
@@ -192,6 +192,38 @@ fn a_link_ends_when_a_member_is_removed() {
     let mut replica = school();
     set_link(&mut replica, "teacher", "a").unwrap();
     in_class(&mut replica, GroupAction::Remove { users: [user("pupil")].into(), ban_until: None });
+    assert!(!admits(&replica, "a"));
+}
+
+#[test]
+fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_community() {
+    let mut replica = school();
+    let in_group = |replica: &mut Replica, id: &str, action| {
+        act(replica, "teacher", im::Action::Group { group: id.parse().unwrap(), action });
+    };
+    let town = NewGroup {
+        key: ClientKey([2; 16]),
+        kind: GroupKind::Community,
+        info: im::group::GroupInfo::default(),
+        rules: None,
+        members: [user("pupil"), user("parent")].into(),
+    };
+    let staff = NewChannel {
+        key: ClientKey([3; 16]),
+        community: "town".parse().unwrap(),
+        info: im::group::GroupInfo::default(),
+        is_private: true,
+        members: [user("parent")].into(),
+    };
+    in_group(&mut replica, "town", GroupAction::Create(Box::new(town)));
+    in_group(&mut replica, "staff", GroupAction::CreateChannel(Box::new(staff)));
+    let link = links::Command { group: "staff".parse().unwrap(), by: None, code: Some("a".into()) };
+    replica.apply::<ChatInvitations>(&Command::Link(link)).unwrap();
+
+    let remove = |name| GroupAction::Remove { users: [user(name)].into(), ban_until: None };
+    in_group(&mut replica, "town", remove("pupil"));
+    assert!(admits(&replica, "a"), "the pupil has never seen it");
+    in_group(&mut replica, "town", remove("parent"));
     assert!(!admits(&replica, "a"));
 }
 

@@ -10,8 +10,11 @@ use alloc::{
 
 use proto::{
     im::{
-        ConversationId, Entity, Event, GroupId, Member, Role, Sequence, UserId, event::GroupPart,
-        group::Channel, limit::IMPORT_MAX,
+        ConversationId, Entity, Event, GroupId, Member, Reject, Role, Sequence, UserId,
+        event::GroupPart,
+        group::Channel,
+        limit::{GROUPS_MAX, IMPORT_MAX},
+        reject::{LimitKind, Part},
     },
     level::Level,
 };
@@ -20,7 +23,8 @@ use super::rules;
 use crate::{
     ChatRows,
     actor::VerifiedActor,
-    community::channels_of,
+    check,
+    community::{channels_of, community_of},
     expiry::{self, ExpiryTask},
     group::{GroupContext, info, join, member},
     key,
@@ -31,6 +35,8 @@ use crate::{
 const ROWS_EACH: usize = 12;
 /// Most memberships of channels that one command makes for the new members of a community.
 const JOINS_AT_ONCE_MAX: usize = IMPORT_MAX;
+/// Most memberships of channels that one removal ends.
+const REMOVALS_AT_ONCE_MAX: usize = 1_000;
 
 /// Whom a command has changed in a group.
 #[derive(Default)]
@@ -84,6 +90,30 @@ fn follow_community(tx: &mut Tx<'_>, community: &GroupId, users: ChangedUsers) {
         let task = ExpiryTask::JoinChannels { community: community.clone(), user };
         expiry::schedule(tx, tx.at, &task);
     }
+}
+
+/// Refuses a removal that would keep everybody else waiting, since it reaches all channels at once.
+pub(crate) fn check_removal(tx: &Tx<'_>, group: &GroupId, users: usize) -> Result<(), Reject> {
+    let limit = REMOVALS_AT_ONCE_MAX.checked_div(channels_of(tx, group).len());
+    limit.map_or(Ok(()), |limit| check::within(Part::List, users, limit))
+}
+
+/// Refuses a new owner who has no room for the group's channels, since an owner is in all of them.
+pub(crate) fn check_new_owner(tx: &Tx<'_>, group: &GroupId, user: &UserId) -> Result<(), Reject> {
+    let mut groups = tx.account_counts(user).groups;
+    for channel in channels_of(tx, group) {
+        if !tx.has(&key::member(&ConversationId::Group(channel), user)) {
+            check::room(LimitKind::Groups, groups, GROUPS_MAX)?;
+            groups += 1;
+        }
+    }
+    Ok(())
+}
+
+/// About how many rows of channels change when a deleted account leaves a group, or its community.
+pub(crate) fn rows_of_leaving(tx: &Tx<'_>, group: &GroupId) -> usize {
+    let community = community_of(tx, group);
+    channels_of(tx, community.as_ref().unwrap_or(group)).len() * ROWS_EACH
 }
 
 /// Brings a member of a community into its channels; returns how many rows that took.

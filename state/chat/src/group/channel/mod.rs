@@ -16,7 +16,9 @@ use proto::im::{
     reject::{LimitKind, Part},
 };
 
-pub(crate) use self::following::{fill, follow, follow_events, join_all};
+pub(crate) use self::following::{
+    check_new_owner, check_removal, fill, follow, follow_events, join_all, rows_of_leaving,
+};
 use super::{GroupContext, create::create_with_owner, info, join};
 use crate::{
     actor::VerifiedActor,
@@ -60,6 +62,8 @@ pub(super) fn create(
     };
     let now = tx.at;
     let mut open = create_with_owner(tx, &as_owner, id, &group, now)?;
+    // The announcement is its maker's, and goes with their erasure, not with the owner's.
+    open.group.info.notice.by = actor.by().cloned();
     let channel =
         Channel { community: new.community.clone(), is_private: new.is_private, is_muted: false };
     tx.put(key::channel(id), &channel);
