@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use im_core::{
     live_chat::{
-        ChatMember,
+        ChatMember, ViewerPass,
         gifts::{self, GiftNews, PUSH_EVERY},
     },
     requests,
@@ -72,6 +72,26 @@ impl Chat {
             pass.hide_earlier_envelopes(&mut overview);
         }
         Ok(overview)
+    }
+
+    /// As [`Self::claim_envelope`], but an envelope from before the call went on air is only for
+    /// those in the call, however easy its id is to guess.
+    pub(crate) async fn claim_envelope_as_viewer(
+        &self,
+        id: EnvelopeId,
+        claimer: Person,
+        pass: ViewerPass,
+    ) -> Result<pb::RedEnvelopeShare, Error> {
+        // This node has applied the broadcast's start, so an envelope that it lacks is a later one.
+        let (asked, viewer) = (id.clone(), claimer.clone());
+        let is_hidden = self.shared.log.read(move |rows| {
+            envelopes::existing(rows, &asked).is_ok_and(|found| !pass.shows(found.created_at.0))
+                && envelopes::share_of(rows, &asked, &viewer).is_none()
+        });
+        if is_hidden.await? {
+            return Err(envelopes::missing().into());
+        }
+        self.claim_envelope(id, claimer).await
     }
 
     /// Gives a person their share of an envelope.

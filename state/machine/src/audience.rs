@@ -14,7 +14,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
 
-use crate::key;
+use crate::{erasures, key};
 
 /// The longest id of a gift or an envelope, and the longest kind of a gift.
 const ID_BYTES_MAX: usize = 64;
@@ -77,9 +77,10 @@ impl Person {
         self.id().parse::<UserId>().is_ok_and(|user| users.contains(&user))
     }
 
-    pub(crate) fn is_deleted(&self, rows: &dyn View) -> bool {
-        let Self::Account(user) = self else { return false };
-        ChatRows(rows).account(user).is_some_and(|account| account.state == AccountState::Deleted)
+    /// Whether its id is that of somebody who is erased, or is being erased. A late request must
+    /// not bring their words back.
+    pub(crate) fn is_erased(&self, rows: &dyn View) -> bool {
+        self.id().parse::<UserId>().is_ok_and(|user| erasures::of_user(rows, &user).is_some())
     }
 
     pub(crate) fn key(&self) -> Vec<u8> {

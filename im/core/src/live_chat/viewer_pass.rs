@@ -41,7 +41,9 @@ impl ViewerPass {
         gifts.envelopes.retain(|envelope| self.shows(envelope.created_at));
     }
 
-    fn shows(&self, message_at: u64) -> bool {
+    /// Whether its viewer gets a message or an envelope of this time.
+    #[must_use]
+    pub fn shows(&self, message_at: u64) -> bool {
         self.on_air_at.is_none_or(|on_air_at| message_at > on_air_at)
     }
 }

@@ -189,3 +189,27 @@ fn viewers_get_only_what_is_written_on_air_and_leave_with_its_end_on_every_node(
         assert_eq!(returned.texts(), json!([]));
     });
 }
+
+#[test]
+fn a_viewer_claims_only_the_red_envelopes_that_were_opened_on_air() {
+    simulate(async |world| {
+        let node = world.node(json!({ "live": { "play": { "keys": [PLAY_KEY] } } })).await;
+        let host = Host::join(&node).await;
+        let open = async |id: &str| {
+            pass(SECOND).await;
+            let envelope = json!({ "id": id, "amount": 8, "shares": 1 });
+            node.backend().post("/v1/rooms/hall/live/envelopes", envelope).ok().await;
+        };
+        open("before").await;
+        let broadcast = start(&host.client, json!({})).ok().await;
+        open("on air").await;
+
+        let viewers_pass = ask_for_pass(&node, &broadcast).ok().await;
+        let [bob] = node.enroll(["bob"]).await;
+        let bob = ChatSocket::connect(&bob, "phone").await;
+        bob.ok(json!({ "liveJoin": { "room": "hall", "token": viewers_pass["token"] } })).await;
+        let claim = |id| json!({ "liveEnvelopeClaim": { "room": "hall", "envelope": id } });
+        assert_eq!(bob.refused(claim("before")).await["name"], "NotFound");
+        assert_eq!(bob.ok(claim("on air")).await["amount"], "8");
+    });
+}

@@ -103,8 +103,13 @@ impl Domain for Envelopes {
 /// # Errors
 /// `NotFound`.
 pub fn existing(rows: &dyn View, id: &EnvelopeId) -> Result<Envelope, NodeError> {
-    let missing = || NodeError::new(ErrorCode::NotFound, "the live chat has no such envelope");
     ENVELOPES.get(rows, &row(id, &[])).ok_or_else(missing)
+}
+
+/// The refusal for an envelope that does not exist.
+#[must_use]
+pub fn missing() -> NodeError {
+    NodeError::new(ErrorCode::NotFound, "the live chat has no such envelope")
 }
 
 /// The open envelopes of a live chat, the oldest first.
@@ -157,12 +162,8 @@ fn create(
         return Err(NodeError::new(ErrorCode::TooMany, message));
     }
 
-    let words = if terms.sender.as_ref().is_some_and(|sender| sender.is_deleted(tx)) {
-        // A late request must not undo an erasure.
-        Words::default()
-    } else {
-        words
-    };
+    let is_of_erased = terms.sender.as_ref().is_some_and(|sender| sender.is_erased(tx));
+    let words = if is_of_erased { Words::default() } else { words };
     let rest = terms.amount;
     let envelope =
         Envelope { id, terms, words, created_at: tx.at, claimed: 0, rest, ended_at: None };

@@ -21,9 +21,12 @@ use state_chat::ChatRows;
 use super::*;
 use crate::{
     Machine,
+    audience::{Person, Words},
     callbacks::{self, Callbacks, Kind, Terms},
     chat::Chat,
     encode,
+    envelopes::{self, EnvelopeId, Envelopes},
+    gifts::{self, Gift, Gifts},
     outbox::{self, Outbox, ReceiverId},
     tests::Replica,
 };
@@ -252,6 +255,73 @@ fn no_row_has_the_words_of_an_erased_person_and_others_keep_theirs() {
     let kept = club.iter().find(|message| message.body == Body::Content(text("kept"))).unwrap();
     assert_eq!(kept.reactions, [("+1".into(), 1)].into());
     assert!(!world.tables_with("Ada").is_empty());
+}
+
+/// Zoe gives a gift and an envelope in a call, where her id is her identity.
+fn give(world: &mut World, id: &str) {
+    let room: im::LiveChatId = "show".try_into().unwrap();
+    let sender = Person::Guest("zoe".into());
+    let words = Words { name: MARK.into(), text: MARK.into() };
+    let terms = envelopes::Terms {
+        sender: Some(sender.clone()),
+        amount: 5,
+        shares: 1,
+        is_equal: false,
+        admits_guests: false,
+        lasts: Duration::from_hours(1),
+    };
+    let envelope = EnvelopeId { room: room.clone(), name: id.into() };
+    let create = envelopes::Command::Create(envelope, Box::new(terms), words.clone());
+    world.replica.apply::<Envelopes>(&create).unwrap();
+
+    let gift = Gift { id: id.into(), sender, kind: "rose".into(), price: 5, count: 1, words };
+    world.replica.apply::<Gifts>(&gifts::Command::Add(room, vec![gift])).unwrap();
+}
+
+#[test]
+fn gifts_and_envelopes_lose_their_words_and_late_ones_bring_none_back() {
+    let mut world = World::new();
+    give(&mut world, "early");
+    world.erase(BACKEND, "zoe").unwrap();
+    world.run_job(None);
+    assert_eq!(world.tables_with(MARK), BTreeSet::new());
+
+    give(&mut world, "late");
+    assert_eq!(world.tables_with(MARK), BTreeSet::new());
+}
+
+#[test]
+fn the_first_announcement_of_a_channel_goes_with_its_maker_and_not_with_the_owner() {
+    let mut world = World::new();
+    let town = NewGroup {
+        key: ClientKey::default(),
+        kind: GroupKind::Community,
+        info: Default::default(),
+        rules: None,
+        members: [user("bob"), user("zoe")].into(),
+    };
+    world.in_group("ada", "town", GroupAction::Create(Box::new(town)));
+
+    for (name, words) in [("bob", "of Bob"), ("zoe", MARK)] {
+        world.in_group("ada", "town", GroupAction::SetRole { user: user(name), role: Role::Admin });
+        let mut channel = im::command::NewChannel {
+            key: ClientKey::default(),
+            community: group("town"),
+            info: Default::default(),
+            is_private: false,
+            members: BTreeSet::new(),
+        };
+        channel.info.notice.text = words.into();
+        world.in_group(name, name, GroupAction::CreateChannel(Box::new(channel)));
+    }
+
+    world.erase(BACKEND, "zoe").unwrap();
+    world.run_job(None);
+    assert_eq!(world.tables_with(MARK), BTreeSet::new());
+
+    world.erase(BACKEND, "ada").unwrap();
+    world.run_job(None);
+    assert!(!world.tables_with("of Bob").is_empty());
 }
 
 #[test]

@@ -19,7 +19,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Address, FileId, Files, Thumbnail, evidence, rows, scan};
+use super::{Address, File, FileId, Files, Thumbnail, evidence, rows, scan};
 use crate::{Table, Transaction, chat::ChatChange, key};
 
 /// Files that one message holds in all its forms: more than the ids that fit into any one form.
@@ -142,16 +142,18 @@ fn on_message(tx: &mut Transaction<'_>, conversation: &ConversationId, message: 
 
             let is_moderated = *how != RemovalReason::Expired && by.as_ref() != Some(sender);
             if is_moderated && tx.level >= Level::RELEASE_0_4 {
-                delete_unheld(tx, &hold.files);
+                delete_unheld(tx, &hold);
             }
         }
     }
 }
 
-/// Deletes files that a moderator removed. Else they could be fetched and sent again for a day.
-fn delete_unheld(tx: &mut Transaction<'_>, files: &[FileId]) {
-    for id in files {
-        if let Some(file) = rows::get(tx, *id).filter(|file| file.references == 0) {
+/// Deletes the sender's files that a moderator removed. Else they could be fetched and sent again
+/// for a day. Those of others stay, since anybody can name any file, and moderate a new group.
+fn delete_unheld(tx: &mut Transaction<'_>, hold: &Hold) {
+    let is_due = |file: &File| file.references == 0 && file.owner.as_ref() == Some(&hold.sender);
+    for id in &hold.files {
+        if let Some(file) = rows::get(tx, *id).filter(is_due) {
             evidence::discard(tx, &file);
         }
     }

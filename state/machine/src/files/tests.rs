@@ -65,8 +65,6 @@ impl World {
             };
             world.chat(None, Action::Account { user: user(name), action });
         }
-        let settings = Settings { recall_within: 120 * HOUR, ..Settings::default() };
-        world.chat(None, Action::Configure(settings));
         world
     }
 

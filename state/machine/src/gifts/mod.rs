@@ -173,7 +173,7 @@ fn add(tx: &mut Transaction<'_>, room: LiveChatId, gifts: Vec<Gift>) -> Result<S
 
     let mut ranking = Ranking::of(tx, &room);
     let mut risen = Vec::new();
-    for gift in gifts {
+    for mut gift in gifts {
         let row = key(&[room.as_str(), &gift.id]);
         let before = COUNTED.get(tx, &row).map_or(0, |counted| counted.count);
         let count = u64::from(gift.count.saturating_sub(before));
@@ -181,6 +181,9 @@ fn add(tx: &mut Transaction<'_>, room: LiveChatId, gifts: Vec<Gift>) -> Result<S
             continue;
         }
 
+        if gift.words != Words::default() && gift.sender.is_erased(tx) {
+            gift.words = Words::default();
+        }
         if before == 0 {
             schedule(tx, tx.at + KEYS_KEPT, &room, Expiring::Id(gift.id.clone()));
         }

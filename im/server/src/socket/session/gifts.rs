@@ -44,7 +44,10 @@ impl ChatConnection {
         let claimer = person("who", &member.id, member.guest)?;
         let chat = self.chat.clone();
         Ok(Box::pin(async move {
-            let share = chat.claim_envelope(id, claimer).await;
+            let share = match member.pass() {
+                Some(pass) => chat.claim_envelope_as_viewer(id, claimer, pass.clone()).await,
+                None => chat.claim_envelope(id, claimer).await,
+            };
             (rid, response(share.map(ServerBody::RedEnvelopeShare)))
         }))
     }
