@@ -6,7 +6,7 @@ use platform_http::{
     Error,
     rest::{Endpoints, Operation},
 };
-use proto::im::{Profile, UserId, limit::SEARCH_BYTES_MAX};
+use proto::im::{Profile, UserId};
 use state_chat::{PeopleSearch, folded, without_marks};
 use tokio::time::Instant;
 
@@ -15,6 +15,8 @@ use crate::Chat;
 
 /// Most searches of a user in a minute on one node. Each may read thousands of rows.
 const SEARCHES_PER_MINUTE_MAX: u32 = 120;
+/// Longest words of a search. Each is compared with thousands of names while commands wait.
+const WORDS_BYTES_MAX: usize = 256;
 
 /// What cursors are sealed for.
 const CURSOR: &str = "people cursor";
@@ -40,8 +42,8 @@ async fn search(
     let viewer = acting_user(&request.caller)?;
     let mut query = request.query(SEARCH.query)?;
     let words = query.remove("words").unwrap_or_default();
-    if words.len() > SEARCH_BYTES_MAX || without_marks(&folded(&words)).trim().is_empty() {
-        let cause = format!("this must have a word, and at most {SEARCH_BYTES_MAX} bytes");
+    if words.len() > WORDS_BYTES_MAX || without_marks(&folded(&words)).trim().is_empty() {
+        let cause = format!("this must have a word, and at most {WORDS_BYTES_MAX} bytes");
         return Err(Error::field("words", cause));
     }
     let after = query.get("after").map(|after| open_cursor(&chat, after)).transpose()?;

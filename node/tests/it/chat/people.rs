@@ -40,6 +40,10 @@ fn contacts_are_found_by_name_and_outsiders_only_if_they_have_chosen_so() {
         assert_eq!(find(&teacher, "zer").await, json!([]));
         assert_eq!(find(&teacher, "parent").await, json!([]));
         assert_eq!(refusal(teacher.get("/v1/people?words=%20")).await, "MalformedRequest");
+
+        assert_eq!(find(&teacher, &"z".repeat(256)).await, json!([]));
+        let too_long = format!("/v1/people?words={}", "z".repeat(257));
+        assert_eq!(refusal(teacher.get(&too_long)).await, "MalformedRequest");
     });
 }
 
