@@ -157,8 +157,7 @@ impl Tokens {
         };
         // Only the socket's handshake names its user. An upload or a push target would be the
         // other's.
-        let subject = claim(&token.text, "sub");
-        if subject.as_ref().and_then(Value::as_str).is_some_and(|user| user != self.user) {
+        if user_of(&token.text).is_some_and(|user| user != self.user) {
             return Err(Error::Ended { reason: EndReason::WrongUser });
         }
 
@@ -248,6 +247,15 @@ fn access_token(text: String) -> Token {
     let whole_seconds = |exp: Value| exp.to_string().split('.').next()?.parse().ok();
     let expires_at_s = claim(&text, "exp").and_then(whole_seconds);
     Token { text, expires_at_s }
+}
+
+/// As on the server, `jti` stands in for an empty `sub`, and an id may be a number.
+fn user_of(token: &str) -> Option<String> {
+    ["sub", "jti"].into_iter().find_map(|name| match claim(token, name)? {
+        Value::String(user) if !user.is_empty() => Some(user),
+        Value::Number(user) => Some(user.to_string()),
+        _ => None,
+    })
 }
 
 /// Reads a claim of a JWT. Checking it is the server's job.

@@ -82,6 +82,7 @@ interface Request {
   isUnanswered: boolean;
   /** An attempt without a key may have taken effect, so a refusal proves nothing. */
   isInDoubt: boolean;
+  deferred?: () => void;
   done: (answer: unknown) => void;
   fail: (error: Error) => void;
 }
@@ -154,10 +155,10 @@ export class Link {
 
   /**
    * Asks. `stubborn`: again and again until an answer that is final, for what may be repeated, such as messages. After
-   * an abort by `signal`, it is not sent any more.
+   * an abort by `signal`, it is not sent any more. `deferred` is called where only being stubborn keeps it going.
    */
-  ask<T>(body: Body, stubborn = false, signal?: AbortSignal): Promise<T> {
-    return this.enqueue(body, stubborn, false, signal);
+  ask<T>(body: Body, stubborn = false, signal?: AbortSignal, deferred?: () => void): Promise<T> {
+    return this.enqueue(body, stubborn, false, signal, deferred);
   }
 
   /** Asks for what the user does not wait for: after other requests, and within a part of the rate limit. */
@@ -205,14 +206,14 @@ export class Link {
     socket?.close();
   }
 
-  private enqueue<T>(body: Body, stubborn: boolean, isBackground: boolean, signal?: AbortSignal): Promise<T> {
+  private enqueue<T>(body: Body, stubborn: boolean, isBackground: boolean, signal?: AbortSignal, deferred?: () => void): Promise<T> {
     return new Promise((resolve, fail) => {
       signal?.throwIfAborted();
       if (this.state.kind === "ended") return fail(ended());
       if (this.waiting.length + this.flying.size >= REQUESTS_MAX) return fail(tooMuch());
 
       const done = (answer: unknown): void => resolve(answer as T);
-      const request = { body, rid: 0, stubborn, isBackground, recipient: recipientOf(body), repeats: 0, isUnanswered: false, isInDoubt: false, done, fail };
+      const request = { body, rid: 0, stubborn, isBackground, recipient: recipientOf(body), repeats: 0, isUnanswered: false, isInDoubt: false, deferred, done, fail };
       signal?.addEventListener("abort", () => this.withdraw(request, signal.reason));
       this.waiting.push(request);
       this.flow();
@@ -365,6 +366,7 @@ export class Link {
       request.isUnanswered = true;
       this.put(rid, request.body);
     });
+    if (request.repeats > REPEATS_MAX) request.deferred?.();
   }
 
   private entered(connected: Connected): void {

@@ -24,8 +24,10 @@ export function claimsOf(token: string): Claims {
   const time = (seconds: unknown): number | undefined => (typeof seconds === "number" ? seconds * 1_000 : undefined);
   try {
     const payload = (token.split(".")[1] ?? "").replace(/-/g, "+").replace(/_/g, "/");
-    const { sub, identity, iat, exp } = JSON.parse(atob(payload)) as Record<string, unknown>;
-    const user = sub || identity;
+    const { sub, jti, iat, exp } = JSON.parse(atob(payload)) as Record<string, unknown>;
+    // As on the server, `jti` stands in for an empty `sub`, and an id may be a number.
+    const name = (sub ?? "") === "" ? jti : sub;
+    const user = Number.isSafeInteger(name) ? String(name) : name;
     return { user: typeof user === "string" ? user : undefined, issuedAt: time(iat), expiresAt: time(exp) };
   } catch {
     return {};

@@ -74,6 +74,23 @@ test("a refused change is rolled back, and its refusal goes to who awaits it or 
   assert.deepEqual([shown(second), second.changes.list(CHAT).map(({ failureName }) => failureName)], [["old"], ["TooLate"]]);
 });
 
+test("edits that the server keeps deferring hold up neither a recall nor other changes, and go out later", async () => {
+  const server = serverWith("one", "two");
+  server.responses.set("edit", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
+  const client = await entered(server, new MemoryStore());
+
+  const made = [client.edit(CHAT, 1, text("a")), client.edit(CHAT, 2, text("b")), client.edit(CHAT, 2, text("c"))];
+  made.push(client.recall(CHAT, 1), client.settings.mute(CHAT, true));
+  await server.run(15_000);
+  assert.deepEqual([server.got("withdraw").length, server.got("conversationSet").length, client.changes.list().length], [1, 1, 2]);
+
+  server.responses.delete("edit");
+  server.heard.length = 0;
+  await server.run(15_000);
+  assert.deepEqual([server.got("edit").map(({ content }) => content.text.text), shown(client)], [["b", "c"], ["Message withdrawn", "c"]]);
+  await Promise.all(made);
+});
+
 test("what waits can be taken back, and what the server may have says so", async () => {
   const server = serverWith("hello");
   server.responses.set("send", undefined);
@@ -195,7 +212,7 @@ test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the
   const row = { head: 2, first: 1, read: 2, hasUnsentRead: true, draft: "half a", drafting: true, listed: true, pinned: true, title: "Bob", last: gone };
   const rows = {
     "cache/account": { format: 1, position: { userSeq: 1, heads: "h" }, roster: { friends: [], incoming: [], outgoing: [], blocked: [] }, scheduled: [] },
-    "cache/conversations/0": [[CHAT, row]],
+    "cache/conversations/0": [[CHAT, row], ["c:ada:cy", { head: 0, listed: true, draft: "hello" }]],
     [`cache/history/coverage/${CHAT}`]: { ranges: [{ low: 2, high: 2 }], revision: 1 },
     [`cache/history/messages/${CHAT}/0`]: [gone],
     "outbox/messages/a2V5": { conversation: CHAT, order: server.host.now(), outgoing: { cmid: "a2V5", content: text("unsent"), options: {}, at: 6 } },
@@ -207,6 +224,7 @@ test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the
   const client = await server.open({ store });
   const { title, pinned, draft, outgoing } = client.conversation(CHAT);
   assert.deepEqual([title, pinned, draft, outgoing.length], ["Bob", true, "half a", 1]);
+  assert.deepEqual([client.list().map(({ id }) => id), client.privateWith("cy").draft], [[CHAT], "hello"]);
   assert.doesNotMatch(JSON.stringify(await store.list("")), /door code/);
   assert.equal(outgoing[0]?.isTried, true, "that version did not note its attempts");
 

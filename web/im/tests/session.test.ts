@@ -6,6 +6,7 @@ import { type LogIn, tokensOf } from "../src/account";
 import type { Client } from "../src/client";
 import type { Host } from "../src/host";
 import { MemoryStore } from "../src/store/store";
+import { claimsOf } from "../src/tokens";
 import { CHAT, Server, TabStores, text, tokenOf } from "./server";
 
 const DAY_MS = 86_400_000;
@@ -42,6 +43,11 @@ test("no REST request is made with another user's token", async () => {
   sub = "bob";
   await assert.rejects(client.report(CHAT, 1, "REPORT_REASON_SPAM"));
   assert.deepEqual([requests, client.state.kind], [[], "ended"]);
+});
+
+test("a token's user is read as the server reads it", () => {
+  const claims = [{ sub: 42 }, { sub: 0, jti: "x" }, { sub: "", jti: "bob" }, { sub: "ada", jti: "x" }, { identity: "bob" }];
+  assert.deepEqual(claims.map((one) => claimsOf(tokenOf(one)).user), ["42", "0", "bob", "ada", undefined]);
 });
 
 test("the state says why there is no connection", async () => {

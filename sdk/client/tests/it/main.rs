@@ -112,10 +112,16 @@ fn changes_show_offline_outlast_the_client_and_can_be_taken_back() {
 
 #[test]
 fn the_token_of_another_user_is_used_for_nothing() {
+    for claims in [r#"{"sub":"bob"}"#, r#"{"sub":42}"#, r#"{"sub":"","jti":"bob"}"#] {
+        assert_token_is_unused(claims);
+    }
+}
+
+fn assert_token_is_unused(claims: &str) {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let token = format!("e30.{}.x", BASE64_URL_SAFE_NO_PAD.encode(r#"{"sub":"bob"}"#));
+    let token = format!("e30.{}.x", BASE64_URL_SAFE_NO_PAD.encode(claims));
     let login = Login::Backend(Arc::new(Backend(Ok(Some(token)))));
 
     let folder = TempDir::new().unwrap();

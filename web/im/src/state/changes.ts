@@ -19,11 +19,14 @@ const CHANGES = "outbox/changes/";
 const LANE_MAX = 1_000;
 /** Of these kinds only the latest counts, and it goes out at most this often. */
 const PACE_MS: Partial<Record<Intent["kind"], number>> = { read: 1_000, draft: 1_500 };
+/** A change that the server keeps deferring, as while the back end that must approve it is down, lets others pass. */
+const ASIDE_MS = 10_000;
 
 interface Entry {
   change: WaitingChange;
   /** `gone`: another tab has sent or discarded it. It is shown until the server has said which. */
   stage: "storing" | "waiting" | "gone";
+  isAside?: boolean;
   waiters: { done: () => void; fail: (error: unknown) => void }[];
 }
 
@@ -107,6 +110,7 @@ export class Changes {
     if (kind === "online") return;
     this.isHeld = true;
     for (const { stop } of this.inFlight.values()) stop.abort();
+    for (const entry of this.entries()) entry.isAside = false;
     if (kind !== "ended") return;
 
     for (const entry of this.entries()) {
@@ -226,9 +230,24 @@ export class Changes {
     if (flight?.id === change.id) flight.stop.abort();
   }
 
-  /** The change of a lane whose turn it is, if it can go. */
+  private putAside(entry: Entry): void {
+    const { change } = entry;
+    entry.isAside = true;
+    this.interrupt(entry);
+
+    // The first call begins a pause, at whose end the second one runs.
+    this.pacer.run(change.id, ASIDE_MS, ignore);
+    this.pacer.run(change.id, ASIDE_MS, () => {
+      entry.isAside = false;
+      this.flow(laneOf(change));
+    });
+  }
+
+  /** The change of a lane whose turn it is, if it can go. Only a recall passes another change of its message. */
   private next(lane: string): Entry | undefined {
-    const entry = this.lanes.get(lane)?.find(({ change }) => change.failure === undefined);
+    const waiting = this.lanes.get(lane)?.filter(({ change }) => change.failure === undefined) ?? [];
+    const held = waiting.filter(({ isAside }) => isAside).map(({ change }) => subjectOf(change));
+    const entry = waiting.find(({ change, isAside }) => isAside !== true && (change.kind === "recall" || !held.includes(subjectOf(change))));
     if (this.isHeld || entry === undefined || entry.stage === "storing") return undefined;
 
     // A private conversation has no settings before its first message.
@@ -271,11 +290,17 @@ export class Changes {
     const isInDoubt = change.isTried === true && this.link.level < LEVEL_KEYS;
 
     try {
-      if (stage !== "gone") await this.send(change, signal);
+      if (stage !== "gone") await this.send(change, signal, () => this.putAside(entry));
     } catch (error) {
       if (signal.aborted || isEnded(error)) return;
       // A mark or a hiding is put in other words if its first attempt has worked.
       if (!isError(error, "KeyUsed")) return this.fail(entry, isInDoubt ? outcomeUnknown() : error);
+    }
+
+    // The server would refuse the edits that a recall has passed.
+    for (const other of change.kind === "recall" && stage !== "gone" ? this.entries() : []) {
+      const { kind, conversation: id, order } = other.change;
+      if (kind === "edit" && id === change.conversation && subjectOf(other.change) === subjectOf(change) && order < change.order) this.remove(other);
     }
 
     const taken = descriptions === conversation.descriptions ? "taken" : "overtaken";
@@ -284,7 +309,7 @@ export class Changes {
     this.remove(entry);
   }
 
-  private async send(change: WaitingChange, signal: AbortSignal): Promise<void> {
+  private async send(change: WaitingChange, signal: AbortSignal, deferred: () => void): Promise<void> {
     const { link } = this;
     const { id: key, conversation, asOf } = change;
     if (change.kind === "schedule" && this.isOld(change) && change.at < link.serverNow()) throw tooOld();
@@ -301,7 +326,7 @@ export class Changes {
       change.isTried = true;
       if (!(change.kind in PACE_MS)) void this.rows.save(change);
     }
-    await link.ask({ ...requestOf(change, this.context.user, long(present?.head), present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal);
+    await link.ask({ ...requestOf(change, this.context.user, long(present?.head), present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal, deferred);
   }
 
   private isOld({ order }: WaitingChange): boolean {
@@ -315,6 +340,12 @@ export class Changes {
   private entries(): Entry[] {
     return [...this.lanes.values()].flat();
   }
+}
+
+/** The message that a change is about; undefined for the conversation itself. */
+function subjectOf(change: WaitingChange): string | number | undefined {
+  if ("cmid" in change) return change.cmid;
+  return "seq" in change ? change.seq : undefined;
 }
 
 function laneOf(change: WaitingChange): string {

@@ -324,6 +324,8 @@ export class Conversation {
     this.confirmedLast = row.last && expired(row.last, 0);
     if (row.peerCursor !== undefined && this.peer !== undefined) this.cursors.set(this.peer, row.peerCursor);
     this.confirm(pick(Object.keys(NOTHING)));
+    // 0.3.0 stored the draft for a private conversation that has not begun as listed.
+    if (row.isDescribed === undefined && this.head === 0 && this.peer !== undefined) this.confirm({ listed: false });
   }
 
   /** The server has the user's cursor at `seq`. */
