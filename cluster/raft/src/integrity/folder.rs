@@ -1,7 +1,7 @@
 //! Opening a data folder: its parts are checked against each other, and mended where that loses
 //! nothing.
 
-use std::{fs::File, io, path::PathBuf, thread};
+use std::{io, path::PathBuf, thread};
 
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 
@@ -11,7 +11,7 @@ use crate::{
     error::{StartError, error_chain},
     file::remove_file_if_there,
     level::{self, LevelRow},
-    log::{self, EntryId, Log, LogError, Salvage},
+    log::{self, EntryId, Log, LogError, LogLock, Salvage},
     member::node_id,
     owner,
     raft::{
@@ -43,7 +43,7 @@ pub(crate) struct OpenFolder {
 struct Parts<'a> {
     config: &'a Config,
     /// The log's lock keeps a second process out of everything.
-    lock: File,
+    lock: LogLock,
     /// The log, or what is wrong with it.
     log: Result<Log, String>,
     store: Store,
@@ -70,7 +70,7 @@ pub(crate) fn open(config: &Config) -> Result<OpenFolder, StartError> {
 
 impl<'a> Parts<'a> {
     fn open(config: &'a Config) -> Result<Self, StartError> {
-        let lock = log::lock(&log_dir(config))?;
+        let lock = LogLock::acquire(&log_dir(config))?;
         let snapshots = Snapshots::open(&config.dir.join("snapshot"))?;
         let has_last_copy = match Marker::read(&config.dir) {
             Err(error) if error.kind() == io::ErrorKind::InvalidData => {
@@ -412,10 +412,8 @@ fn only_member(header: &Header) -> Option<NodeId> {
     members.next().filter(|_| members.next().is_none())
 }
 
-fn open_log(config: &Config, lock: &File) -> Result<Log, LogError> {
-    let path = log_dir(config);
-    let lock = lock.try_clone().map_err(|source| LogError::Io { path: path.clone(), source })?;
-    Log::open_locked(config.time, &path, config.log, lock)
+fn open_log(config: &Config, lock: &LogLock) -> Result<Log, LogError> {
+    Log::open_locked(config.time, &log_dir(config), config.log, lock.clone())
 }
 
 fn log_dir(config: &Config) -> PathBuf {

@@ -11,6 +11,7 @@
 //! what a damaged one still has.
 
 mod index;
+mod lock;
 mod record;
 mod recover;
 mod salvage;
@@ -22,7 +23,6 @@ mod verify;
 mod wal_writer;
 
 use std::{
-    fs::File,
     io,
     ops::Range,
     path::{Path, PathBuf},
@@ -38,8 +38,8 @@ use tokio::sync::{mpsc, oneshot};
 
 use self::{index::Index, wal_writer::WalWriter};
 pub(crate) use self::{
+    lock::LogLock,
     salvage::{Salvage, quarantine_path, salvage, write_replacement},
-    segment::lock,
 };
 use crate::{clock::TimeSource, queue_worker};
 
@@ -195,15 +195,15 @@ impl Log {
     /// # Errors
     /// [`LogError`], see its variants.
     pub fn open(dir: &Path, options: Options) -> Result<Self, LogError> {
-        Self::open_locked(TimeSource::Machine, dir, options, lock(dir)?)
+        Self::open_locked(TimeSource::Machine, dir, options, LogLock::acquire(dir)?)
     }
 
-    /// As [`Log::open`], for a node that runs on `time` and has taken the [`lock`].
+    /// As [`Log::open`], for a node that runs on `time` and has taken the [`LogLock`].
     pub(crate) fn open_locked(
         time: TimeSource,
         dir: &Path,
         options: Options,
-        lock: File,
+        lock: LogLock,
     ) -> Result<Self, LogError> {
         let at = |source| LogError::Io { path: dir.to_owned(), source };
         salvage::adopt_replacement(dir).map_err(at)?;

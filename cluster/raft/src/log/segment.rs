@@ -1,7 +1,7 @@
 //! Write-ahead log segment files.
 
 use std::{
-    fs::{self, File, OpenOptions, TryLockError},
+    fs::{self, File, OpenOptions},
     io::{self, Read},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
@@ -13,7 +13,7 @@ use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Entry, EntryId, EntryKind, LogError, Vote,
+    Entry, EntryId, EntryKind, Vote,
     record::{self, HEADER_BYTES, Kind, PAYLOAD_BYTES_MAX, Record, RecordAt},
 };
 use crate::file::{free_bytes, sync_dir};
@@ -141,19 +141,6 @@ fn allocate(file: &File, size: usize) -> io::Result<()> {
         Ok(()) => Ok(()),
         Err(Errno::OPNOTSUPP | Errno::NOSYS) => file.set_len(size as u64),
         Err(errno) => Err(errno.into()),
-    }
-}
-
-/// Holds the folder until the file and its clones are dropped. It is made if it is missing.
-pub(crate) fn lock(dir: &Path) -> Result<File, LogError> {
-    fs::create_dir_all(dir).map_err(|source| LogError::Io { path: dir.to_owned(), source })?;
-    let path = dir.join("LOCK");
-    let at = |source| LogError::Io { path: path.clone(), source };
-    let file = OpenOptions::new().create(true).append(true).open(&path).map_err(at)?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(LogError::InUse { path }),
-        Err(TryLockError::Error(source)) => Err(at(source)),
     }
 }
 

@@ -1,20 +1,14 @@
 //! Write-ahead log writer thread with group commit: one write and one fsync per group, then
 //! callbacks in order.
 
-use std::{
-    fs::{self, File},
-    io,
-    os::unix::fs::FileExt,
-    path::PathBuf,
-    sync::Arc,
-};
+use std::{fs, io, os::unix::fs::FileExt, path::PathBuf, sync::Arc};
 
 use bytes::Bytes;
 use proto::cluster::ClusterId;
 use tokio::sync::mpsc;
 
 use super::{
-    DurableCallback, Entry, EntryId, LogInner, Options, Request, Vote,
+    DurableCallback, Entry, EntryId, LogInner, LogLock, Options, Request, Vote,
     record::{HEADER_BYTES, Kind, Record},
     recover,
     segment::{self, Head, Segment},
@@ -78,7 +72,7 @@ pub(super) struct WalWriter {
     /// Where a group's records are put together. Kept: fresh memory of this size costs more than
     /// writing into it.
     buffer: Vec<u8>,
-    lock: File,
+    lock: LogLock,
 }
 
 /// Runs until the log is dropped or closed, or a write fails.
@@ -110,7 +104,7 @@ impl WalWriter {
         shared: Arc<LogInner>,
         queue: mpsc::Receiver<Request>,
         writer: Writer,
-        lock: File,
+        lock: LogLock,
     ) -> Self {
         Self { shared, queue, writer, buffer: Vec::new(), lock }
     }
