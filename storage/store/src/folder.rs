@@ -114,22 +114,16 @@ impl Folder {
             return Err(FolderError::OfBackups { key, folder: folder.root });
         }
 
-        // Released versions let nodes share the folder of recordings. The usual one is in a node's
-        // data folder, where another id is damage. A node that has stepped aside stays there.
-        let aside = folder.root.join(format!("node-{}", node.0));
-        let is_recordings = collection == Collection::Recordings;
-        if is_recordings && Self::at(aside.clone()).marker().is_file() {
-            folder = Self::at(aside.clone());
+        folder = Self::at(own_folder(collection, settings, node));
+        if folder.claim(key, node).is_err() {
+            // A node that started at the same moment may have been quicker.
+            folder = Self::at(own_folder(collection, settings, node));
+            folder.claim(key, node)?;
         }
-        let may_be_shared = is_recordings && settings.is_folder_configured && folder.root != aside;
-        match folder.claim(key, node) {
-            Err(shared @ FolderError::Shared { .. }) if may_be_shared => {
-                folder = Self::at(aside);
-                tracing::warn!(copies = ?folder.root, "{shared}");
-                folder.claim(key, node)?;
-            }
-            claimed => claimed?,
+        if folder.root != settings.folder {
+            tracing::warn!(copies = ?folder.root, "{key} is or was shared: give each node its own");
         }
+
         let id = folder.root.metadata().ok().map(|found| (found.dev(), found.ino()));
         if let Some(id) = id.filter(|id| settings.is_folder_configured && !locked.contains(id)) {
             folder.lock_marker(key)?;
@@ -178,8 +172,7 @@ impl Folder {
             cause,
         })?;
 
-        let text = String::from_utf8_lossy(&bytes);
-        match text.lines().next().and_then(|line| line.parse::<u16>().ok()) {
+        match owner_in(&bytes) {
             Some(owner) if owner == node.0 => Ok(()),
             Some(owner) => Err(FolderError::Shared { key, marker, owner }),
             None => Err(FolderError::DamagedMarker(marker)),
@@ -434,6 +427,27 @@ pub async fn stems_in<Id: FromStr + Ord + Send + 'static>(folder: PathBuf) -> io
     tokio::task::spawn_blocking(list).await?
 }
 
+/// Where a node keeps its copies of a collection. That is the collection's folder, except that
+/// released versions let nodes share the one of recordings: all but its owner use `node-N` in it.
+#[must_use]
+pub fn own_folder(collection: Collection, settings: &VolumeSettings, node: NodeId) -> PathBuf {
+    let root = Folder::at(settings.folder.clone());
+    let owner = std::fs::read(root.marker()).ok().and_then(|marker| owner_in(&marker));
+    if collection != Collection::Recordings || owner == Some(node.0) {
+        return root.root;
+    }
+
+    let aside = root.root.join(format!("node-{}", node.0));
+    let has_stepped_aside = ["node", "stored"].iter().any(|name| aside.join(name).exists());
+    // The usual folder is in a node's data folder, where another id is damage.
+    let is_anothers = settings.is_folder_configured && owner.is_some();
+    if has_stepped_aside || is_anothers { aside } else { root.root }
+}
+
+fn owner_in(marker: &[u8]) -> Option<u16> {
+    String::from_utf8_lossy(marker).lines().next()?.parse().ok()
+}
+
 /// Whether backups keep their files in a folder that no node has used yet. A node would take them
 /// for its own, and delete those that it does not need.
 #[must_use]
@@ -465,6 +479,13 @@ mod tests {
         assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
         std::fs::remove_file(root.join("node")).unwrap();
         assert_eq!(open(PathBuf::new(), 1).unwrap().root(), root.join("node-1"));
+
+        // Its copies are found without their marker too.
+        std::fs::rename(root.join("node-1/node"), root.join("node-1/stored")).unwrap();
+        assert_eq!(open(root.clone(), 1).unwrap().root(), root.join("node-1"));
+        // A released version went back to a folder that had lost its owner.
+        std::fs::write(root.join("node"), "1\n").unwrap();
+        assert_eq!(open(root.clone(), 1).unwrap().root(), root);
         std::fs::remove_dir_all(root).unwrap();
     }
 

@@ -55,7 +55,7 @@ pub use self::{
     config::{Config, Settings, VolumeSettings},
     departure::{HandOver, RemovalHold},
     failures::{Failure, Operation},
-    folder::{FolderError, copy_path, is_part_of_backups, stems_in},
+    folder::{FolderError, copy_path, is_part_of_backups, own_folder, stems_in},
     local_copy::CachedCopy,
     peers::FilesRequest,
     space::Reservation,
