@@ -14,6 +14,8 @@ pub const INVITED_CLAIM: &str = "invited";
 pub const REMINDS_CLAIM: &str = "reminds";
 /// The claim of an agent's token that names its job.
 pub const JOB_CLAIM: &str = "agentJob";
+/// The claim of an agent's refreshed token that names the session which got it.
+pub const SESSION_CLAIM: &str = "agentSession";
 pub(crate) const LIBRARY_CLAIM: &str = "library";
 
 /// A grant that an API key may be allowed to sign.

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
 use super::{
-    KeyGrant, KeySet, Keys, Token, VideoGrant,
+    JOB_CLAIM, KeyGrant, KeySet, Keys, Token, VideoGrant,
     claims::{ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM},
     lineage::{BREAKOUT_CLAIM, LINEAGE_CLAIM},
 };
@@ -93,7 +93,8 @@ impl Token {
         let room = self.video.as_ref().and_then(|video| video.room.clone());
         // What could end this token must end that one too.
         let ties =
-            [ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM, LINEAGE_CLAIM, BREAKOUT_CLAIM].into_iter();
+            [ISSUED_AT_CLAIM, ORIGINAL_EXPIRY_CLAIM, LINEAGE_CLAIM, BREAKOUT_CLAIM, JOB_CLAIM]
+                .into_iter();
         let ties = ties.filter_map(|name| Some((name.to_owned(), self.other.get(name)?.clone())));
         Self {
             nbf: self.nbf,

@@ -3,7 +3,6 @@
 use core::iter;
 
 use proto::{
-    grant::ParticipantKind,
     id::{Identity, RoomName},
     room::command::{RevokedTokens, TokenDates},
     time::LogTime,
@@ -12,7 +11,7 @@ use proto::{
 pub use crate::standing_table::{STANDINGS_MAX, STANDINGS_OF_MEETING_MAX, Standing, StandingTable};
 use crate::{
     State,
-    agent_model::{Job, JobKey, Outcome, REJOIN_WITHIN, Status},
+    agent_model::{Assignment, Job, JobKey, Outcome, Presence, REJOIN_WITHIN, Status},
 };
 
 /// What counts of a verified token that names a room and an identity.
@@ -74,6 +73,11 @@ impl State {
         self.standings.get(self.meeting_of(room), identity)
     }
 
+    /// Whether a host keeps an identity out of the meeting that a room belongs to.
+    pub(crate) fn is_kept_out(&self, room: &RoomName, identity: &Identity) -> bool {
+        self.standing(room, identity).is_some_and(|standing| standing.is_kept_out)
+    }
+
     /// The tokens of an identity that are revoked for a room, or for its whole meeting.
     #[must_use]
     pub fn revoked_tokens(&self, room: &RoomName, identity: &Identity) -> RevokedTokens {
@@ -104,28 +108,34 @@ impl State {
         Ok(())
     }
 
-    /// Whether the token of an agent has ended with its job.
+    /// Whether the token of an agent has ended with its job. `session` is the one that the token
+    /// was refreshed for. The identity proves nothing: a worker may give one to all its jobs.
     #[must_use]
-    pub fn is_job_over(&self, job: &JobKey, agent: &Identity, now: LogTime) -> bool {
-        // Presence goes by identity, which a worker may give to all its jobs, or to a person.
-        let own = self.agents.job(job);
-        let is_successor = |other: &Job| {
-            other.assignment().is_some_and(|run| run.identity == *agent)
-                && own.is_none_or(|own| other.created_at > own.created_at)
-        };
-        let has_successor = || self.agents.jobs_of(&job.room).any(is_successor);
-        let participant = self.rooms.participant(&job.room, agent);
-        let is_inside = participant.is_some_and(|who| who.kind == ParticipantKind::Agent);
-
-        match own.map(|job| &job.status) {
-            Some(Status::Waiting { .. } | Status::Running(_)) => false,
-            // An SDK that reconnects in full says good-bye first.
-            Some(Status::Ended { outcome: Outcome::Succeeded, at, .. }) => {
-                has_successor() || (!is_inside && now >= *at + REJOIN_WITHIN)
-            }
-            Some(Status::Stopping { .. } | Status::Ended { .. }) => true,
+    pub fn is_job_over(
+        &self,
+        key: &JobKey,
+        agent: &Identity,
+        session: Option<&str>,
+        now: LogTime,
+    ) -> bool {
+        let inside = self.rooms.participant(&key.room, agent).map(|who| &who.sid);
+        let Some(job) = self.agents.job(key) else {
             // It may have been moved here from the room of its job.
-            None => !is_inside || has_successor(),
+            return inside.is_none_or(|sid| Some(sid.as_str()) != session);
+        };
+
+        match &job.status {
+            Status::Waiting { .. } | Status::Running(_) => false,
+            // An SDK that reconnects in full says good-bye first.
+            Status::Ended { outcome: Outcome::Succeeded, at, assignment: Some(own) } => {
+                let is_successor =
+                    |other: &Assignment| other.identity == *agent && other.since > own.since;
+                let mut others = self.agents.jobs_of(&key.room).filter_map(Job::assignment);
+                let is_inside =
+                    matches!(&own.presence, Presence::Present(sid) if Some(sid) == inside);
+                others.any(is_successor) || (!is_inside && now >= *at + REJOIN_WITHIN)
+            }
+            Status::Stopping { .. } | Status::Ended { .. } => true,
         }
     }
 

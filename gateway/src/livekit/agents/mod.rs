@@ -45,8 +45,8 @@ pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
     running.any(|run| run.identity == *identity && run.presence == Presence::Expected)
 }
 
-/// Refuses the join of an agent whose job was given to another with the same identity. That one's
-/// presence keeps the token valid elsewhere.
+/// Refuses the join of an agent without a job in that room. One that was moved there keeps its
+/// other rights while its session lasts.
 pub(crate) fn check_job(
     shared: &GatewayState,
     caller: &Caller,

@@ -94,13 +94,21 @@ async fn decide(
         return Err(Error::Malformed("admitted or muted is expected"));
     }
 
+    if muted == Some(true) && admitted != Some(false) {
+        check_can_be_muted(&api, &room, &identity)?;
+    }
+
     // The door comes first, so that the person cannot rejoin between the two steps.
     api.change_door(&room, Action::Decide { identity: identity.clone(), admitted, muted }).await?;
 
     let state = api.log.state();
     let door = door_of(&api, &room);
     let sessions: Vec<(&RoomName, &Participant)> = door.sessions(&state, &identity).collect();
-    for (room, participant) in &sessions {
+    let concerned = match admitted {
+        Some(false) => door.appearances(&state, &identity).collect(),
+        Some(true) | None => sessions.clone(),
+    };
+    for (room, participant) in concerned {
         if let Some(call) = enforcement(room, participant, admitted, muted) {
             call_unless_gone(&api, call).await?;
         }
@@ -117,6 +125,21 @@ async fn decide(
         revoke_earlier_tokens(&api, &other_rooms, participant).await?;
     }
     Ok(Json(pb::Done {}))
+}
+
+/// The tracks of somebody who is forwarded from outside the meeting belong to another room's hosts.
+fn check_can_be_muted(
+    api: &GatewayState,
+    room: &RoomName,
+    identity: &Identity,
+) -> Result<(), Error> {
+    let state = api.log.state();
+    let door = door_of(api, room);
+    let is_shown = door.appearances(&state, identity).next().is_some();
+    if is_shown && door.participant(&state, identity).is_none() {
+        return Err(Error::Refused(ErrorCode::ParticipantForwarded.into()));
+    }
+    Ok(())
 }
 
 /// The call that carries out a decision about somebody who is in a room, if it takes one.

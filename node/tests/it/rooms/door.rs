@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{HALL, LinkBearer, manage, present, refusal, string};
-use crate::harness::{Node, SECOND, SignalSocket, claims_of, pass, simulate, until};
+use crate::harness::{Node, SECOND, SignalSocket, claims_of, join_token, pass, simulate, until};
 
 async fn decide(node: &Node, identity: &Value, decision: Value) {
     manage(node, "PATCH", &format!("visitors/{}", string(identity)), decision).await;
@@ -171,5 +171,27 @@ fn an_admission_holds_on_every_node_and_after_the_loss_of_the_one_that_gave_it()
         let door = manage(&second, "GET", "door", Value::Null).await;
         assert_eq!(door, json!({ "waitingRoom": true }));
         first.cut_off(false);
+    });
+}
+
+#[test]
+fn a_linked_guest_who_is_put_out_is_gone_and_no_link_brings_them_back() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _teacher = SignalSocket::join(&node, &join_token(HALL, "teacher")).await;
+        let _speaker = SignalSocket::join(&node, &join_token("annex", "speaker")).await;
+        let back_end = node.anonymous().with_claims(json!({ "video": { "roomRecord": true } }));
+        let link = json!({ "identity": "teacher", "peerRoom": "annex", "peerIdentity": "speaker" });
+        back_end.post("/v1/rooms/hall/links", link.clone()).ok().await;
+
+        let mute = json!({ "muted": true });
+        let muted = node.room_admin(HALL).request("PATCH", "/v1/rooms/hall/visitors/speaker", mute);
+        assert!(muted.await.text().contains("ParticipantForwarded"));
+
+        decide(&node, &json!("speaker"), json!({ "admitted": false })).await;
+        pass(5 * SECOND).await;
+        assert_eq!(present(&node, HALL, "identity").await, ["teacher"]);
+        assert_eq!(present(&node, "annex", "identity").await, ["speaker"]);
+        assert_eq!(back_end.post("/v1/rooms/hall/links", link).await.status, 403);
     });
 }

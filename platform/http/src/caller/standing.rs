@@ -1,7 +1,7 @@
 //! Holds a room's token against the standings of its bearer and of what it was derived from.
 
 use platform_auth::{
-    AuthError, Claims, JOB_CLAIM, LEEWAY_S,
+    AuthError, Claims, JOB_CLAIM, LEEWAY_S, SESSION_CLAIM,
     invite_link::Role,
     lineage::{Lineage, SOURCES_MAX},
 };
@@ -69,15 +69,16 @@ impl Authenticator {
             return Ok(());
         };
 
-        if let Some(id) = claims.token.other.get(JOB_CLAIM).and_then(|claim| claim.as_str()) {
+        // Below that level, nothing says who has been in the call, or belongs into which room.
+        let has_standings = self.log.level() >= Level::RELEASE_0_4;
+        let claim = |name| claims.token.other.get(name).and_then(|claim| claim.as_str());
+        if let Some(id) = claim(JOB_CLAIM).filter(|_| has_standings) {
             let job = JobKey { room: room.clone(), id: id.to_owned() };
-            if state.is_job_over(&job, identity, self.log.log_time()) {
+            if state.is_job_over(&job, identity, claim(SESSION_CLAIM), self.log.log_time()) {
                 return Err(AuthError::JobOver.into());
             }
         }
 
-        // Below that level, nothing says who has been in the call, or belongs into which room.
-        let has_standings = self.log.level() >= Level::RELEASE_0_4;
         // A knock in a link's last second leaves time to join.
         let has_passed = |at_s: u64| at_s.saturating_add(LEEWAY_S) < self.clock.now().as_secs();
         let is_over = |id: &EgressId| !state.egresses.egress(id).is_some_and(Egress::is_on_air);

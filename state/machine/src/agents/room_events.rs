@@ -10,8 +10,8 @@ use proto::{
 };
 
 use super::{
-    Job, Outcome, Presence, Status, WorkerSocket, creation, lifecycle, put_job, remove_job,
-    select_jobs, webhooks,
+    Job, Outcome, Presence, REJOIN_WITHIN, Status, WorkerSocket, creation, lifecycle, put_job,
+    remove_job, select_jobs, webhooks,
 };
 use crate::{Transaction, agent_table};
 
@@ -64,7 +64,12 @@ fn on_room_closed(tx: &mut Transaction<'_>, room: &RoomName) {
 
 fn on_agent_joined(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
     let is_its_job = |job: &Job| job.running().is_some_and(|run| run.identity == agent.identity);
-    for job in select_jobs(tx, room, is_its_job) {
+    let jobs = select_jobs(tx, room, is_its_job);
+    if jobs.is_empty() && tx.level >= Level::RELEASE_0_4 {
+        note_return(tx, room, agent);
+    }
+
+    for job in jobs {
         let presence = Presence::Present(agent.sid.clone());
         lifecycle::change_assignment(tx, job, |run| run.presence = presence);
     }
@@ -106,15 +111,30 @@ fn on_agent_left(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant,
     }
 }
 
+/// An agent that comes back soon after a good-bye is still its job's, and goes with its dispatch.
+fn note_return(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
+    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
+    let jobs = select_jobs(tx, room, is_its_job);
+    let latest = jobs.into_iter().max_by_key(|job| job.assignment().map(|run| run.since));
+    if let Some(mut job) = latest
+        && let Status::Ended { outcome: Outcome::Succeeded, at, assignment: Some(run) } =
+            &mut job.status
+        && tx.at < *at + REJOIN_WITHIN
+    {
+        run.presence = Presence::Present(agent.sid.clone());
+        put_job(tx, job);
+    }
+}
+
 /// An agent that has come back after a good-bye may reconnect again, for as long after each.
 fn renew_good_bye(tx: &mut Transaction<'_>, room: &RoomName, agent: &Participant) {
-    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.identity == agent.identity);
-    let newest = select_jobs(tx, room, is_its_job).into_iter().max_by_key(|job| job.created_at);
-    if let Some(mut job) = newest
-        && let Status::Ended { outcome: Outcome::Succeeded, at, .. } = &mut job.status
-    {
-        *at = tx.at;
-        put_job(tx, job);
+    let present = Presence::Present(agent.sid.clone());
+    let is_its_job = |job: &Job| job.assignment().is_some_and(|run| run.presence == present);
+    for mut job in select_jobs(tx, room, is_its_job) {
+        if let Status::Ended { outcome: Outcome::Succeeded, at, .. } = &mut job.status {
+            *at = tx.at;
+            put_job(tx, job);
+        }
     }
 }
 

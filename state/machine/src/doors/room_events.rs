@@ -79,7 +79,7 @@ fn act_in_other_rooms(
     identity: &Identity,
     action: &ParticipantAction,
 ) {
-    let rooms = door.sessions(tx.state(), identity).map(|(other, _)| other.clone());
+    let rooms = door.appearances(tx.state(), identity).map(|(other, _)| other.clone());
     let others: Vec<RoomName> = rooms.filter(|other| other != room).collect();
 
     // Other domains have yet to follow the event.

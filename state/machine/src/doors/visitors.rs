@@ -107,10 +107,16 @@ impl Door {
         state: &'a State,
         identity: &Identity,
     ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
-        self.rooms().filter_map(move |room| {
-            let participant = state.rooms.participant(room, identity)?;
-            (!participant.kind.is_forwarded()).then_some((room, participant))
-        })
+        self.appearances(state, identity).filter(|(_, who)| !who.kind.is_forwarded())
+    }
+
+    /// As [`Self::sessions`], and also where somebody is forwarded to.
+    pub fn appearances<'a>(
+        &'a self,
+        state: &'a State,
+        identity: &Identity,
+    ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
+        self.rooms().filter_map(move |room| Some((room, state.rooms.participant(room, identity)?)))
     }
 }
 

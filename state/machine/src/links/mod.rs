@@ -244,8 +244,12 @@ fn create(tx: &mut Transaction<'_>, id: String, hosts: [Host; 2]) -> Result<Link
     if let Some(link) = of_room(tx, &first.room).into_iter().find(is_same) {
         return Ok(link);
     }
-    for host in &hosts {
+    for (host, other) in [(first, second), (second, first)] {
         check_host(tx, host)?;
+        if tx.state().is_kept_out(&other.room, &host.identity) {
+            let message = format!("a host keeps {} out of the room {}", host.identity, other.room);
+            return Err(NodeError::new(ErrorCode::AdmissionDenied, message));
+        }
     }
 
     let forwards = [first.forward_to(&second.room), second.forward_to(&first.room)];
@@ -294,7 +298,10 @@ fn review(tx: &mut Transaction<'_>, mut link: Link) -> Link {
     let is_waiting = link.sessions.len() < link.hosts.len();
     link.waiting_since = is_waiting.then_some(link.waiting_since.unwrap_or(tx.at));
     let ends_at = link.waiting_since.map(|since| since + ABSENCE_MAX);
-    if link.is_over || ends_at.is_some_and(|ends_at| ends_at <= tx.at) {
+    // A host may have been put out of the other room while it was away.
+    let is_unwelcome =
+        link.directions().iter().any(|(host, room)| tx.state().is_kept_out(room, &host.identity));
+    if link.is_over || is_unwelcome || ends_at.is_some_and(|ends_at| ends_at <= tx.at) {
         return end(tx, link);
     }
 

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{HALL, Talk, Worker, string};
 use crate::{
-    harness::{MINUTE, Node, SECOND, SignalSocket, pass, simulate},
+    harness::{MINUTE, Node, SECOND, SignalSocket, join_claims, join_token, pass, sign, simulate},
     rooms::present,
 };
 
@@ -128,5 +128,60 @@ fn a_person_who_comes_back_gets_an_agent_again() {
 
         let _ada = SignalSocket::join(&node, &talk.adas_token).await;
         talk.worker.nth("assignment", 1).await;
+    });
+}
+
+/// The status with which the notes of a room answer a token.
+async fn notes_status(node: &Node, room: &str, token: &Value) -> u16 {
+    let bearer = node.anonymous().with_token(string(token));
+    bearer.get(&format!("/v1/rooms/{room}/notes")).await.status
+}
+
+/// An agent that a back end lets in without a job.
+async fn namesake(node: &Node, room: &str, identity: &Value) -> SignalSocket {
+    let mut claims = join_claims(room, string(identity));
+    claims["kind"] = "agent".into();
+    SignalSocket::join(node, &sign(claims)).await
+}
+
+#[test]
+fn an_agent_that_came_back_goes_with_its_dispatch_and_no_namesake_revives_its_tokens() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+        let token = talk.worker.nth("assignment", 0).await["token"].take();
+        talk.agent.leave("CLIENT_INITIATED").await;
+        let agent = SignalSocket::join(&node, string(&token)).await;
+        let refreshed = agent.told("refreshToken", |_| true).await;
+        pass(MINUTE).await;
+        assert_eq!(notes_status(&node, HALL, &token).await, 200);
+
+        let which = json!({ "room": HALL, "dispatchId": talk.job["dispatchId"] });
+        node.room_admin(HALL).twirp("AgentDispatchService/DeleteDispatch", which).ok().await;
+        agent.closed().await;
+        let _namesake = namesake(&node, HALL, &agent.participant()["identity"]).await;
+        for token in [token, refreshed] {
+            assert_eq!(notes_status(&node, HALL, &token).await, 401);
+        }
+    });
+}
+
+#[test]
+fn the_token_of_a_moved_agent_lasts_as_long_as_its_session() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let talk = Talk::start(&node, json!({})).await;
+        let identity = talk.agent.participant()["identity"].take();
+        let _keeper = SignalSocket::join(&node, &join_token("annex", "ben")).await;
+
+        let video = json!({ "roomAdmin": true, "room": HALL, "destinationRoom": "annex" });
+        let back_end = node.anonymous().with_claims(json!({ "video": video }));
+        let whereto = json!({ "room": HALL, "identity": identity, "destinationRoom": "annex" });
+        back_end.twirp("RoomService/MoveParticipant", whereto).ok().await;
+        let token = talk.agent.told("roomMoved", |_| true).await["token"].take();
+        assert_eq!(notes_status(&node, "annex", &token).await, 200);
+
+        let _namesake = namesake(&node, "annex", &identity).await;
+        assert_eq!(notes_status(&node, "annex", &token).await, 401);
     });
 }

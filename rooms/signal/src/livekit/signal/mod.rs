@@ -14,7 +14,7 @@ use std::{
 use bytes::Bytes;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
-use platform_auth::{Description, Token};
+use platform_auth::{Description, JOB_CLAIM, SESSION_CLAIM, Token};
 use prost::Message as _;
 use proto::{
     grant::{ParticipantKind, Permission},
@@ -489,7 +489,12 @@ impl Signal {
 
     fn fresh_token(&self, now: Moment) -> Token {
         let expires = (now.wall + REFRESHED_FOR).as_secs();
-        self.profile.token.refreshed(&self.me.permission, &self.me.description, expires)
+        let mut token =
+            self.profile.token.refreshed(&self.me.permission, &self.me.description, expires);
+        if token.other.contains_key(JOB_CLAIM) {
+            token.other.insert(SESSION_CLAIM.to_owned(), self.me.sid.as_str().into());
+        }
+        token
     }
 
     fn send(&mut self, response: Response) {
