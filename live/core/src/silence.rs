@@ -1,6 +1,7 @@
-//! Silence for pushes to other platforms, many of which refuse or stall on video without audio.
+//! Silence for pushes to other platforms, many of which refuse or stall on video without audio,
+//! and for HLS, whose players stall when a track goes away.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use bytes::Bytes;
 use proto::media::MediaKind;
@@ -13,6 +14,12 @@ use crate::{
 
 /// Audio has stopped when video goes on without it for this long, in microseconds.
 const STOPPED_US: u64 = 3_000_000;
+/// The same for HLS, which takes audio that is later. The interleaver ends a track after 5 s.
+const STOPPED_IN_SEGMENTS_US: u64 = 3_900_000;
+/// How long video waits for audio that silence can replace. Players need both in order.
+const AUDIO_AWAITED_US: u64 = 5_000_000;
+/// Players pass over a shorter hole in the audio.
+const HOLE_US_MIN: u64 = 500_000;
 /// Most silence in front of one video frame, in microseconds. What is longer stays a gap.
 const FILLED_US_MAX: u64 = 10_000_000;
 
@@ -83,18 +90,103 @@ impl SilenceFiller {
             return;
         }
         let Some(config) = &self.config else { return };
-        let Some(silence) = silent_frame(config) else { return };
-
-        let mut dts = from.max(Time(at.0.saturating_sub(FILLED_US_MAX)));
-        while dts < at {
-            let data = Bytes::from_static(silence);
-            let kind = MediaKind::Audio;
-            out.push(Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data }));
-            dts = next_frame(dts, config.rate_hz).max(Time(dts.0 + 1));
-            self.filled_until = dts;
+        let until = fill(config, from..at, |frame| out.push(Unit::Frame(frame)));
+        if let Some(until) = until {
+            (self.audio_until, self.filled_until) = (Some(until), until);
         }
-        self.audio_until = Some(dts);
     }
+}
+
+/// Fills long pauses of a stream's own audio, during which its video goes on.
+#[derive(Debug, Default)]
+pub(crate) struct PauseFiller {
+    config: Option<Arc<AudioConfig>>,
+    /// Whether a silent frame is known for that configuration.
+    has_silence: bool,
+    video_at: Time,
+    /// `None` until audio has come with the latest configurations.
+    heard: Option<HeardAudio>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct HeardAudio {
+    /// How far the stream was when its audio last came.
+    at: Time,
+    /// The latest frame of that audio.
+    dts: Time,
+    /// Where the silence ends that was added since.
+    filled_until: Option<Time>,
+}
+
+impl PauseFiller {
+    /// How long video should wait for the audio of its time, in microseconds.
+    pub(crate) const fn patience_us(&self) -> u64 {
+        if self.has_silence && self.heard.is_some() { AUDIO_AWAITED_US } else { 0 }
+    }
+
+    /// Emits the silence that is due before a unit. `false`: silence has taken the unit's place.
+    pub(crate) fn admit(&mut self, unit: &Unit, emit: impl FnMut(Frame)) -> bool {
+        match unit {
+            Unit::Audio(config) => {
+                self.has_silence = silent_frame(config).is_some();
+                (self.config, self.heard) = (Some(Arc::clone(config)), None);
+            }
+            // It may be of another publisher, who has no audio.
+            Unit::Video(_) => self.heard = None,
+            Unit::Frame(frame) if frame.kind == MediaKind::Audio => {
+                return self.on_audio(frame.dts, emit);
+            }
+            Unit::Frame(frame) => self.on_video(frame.dts, emit),
+            Unit::Data(_) => {}
+        }
+        true
+    }
+
+    fn on_audio(&mut self, dts: Time, emit: impl FnMut(Frame)) -> bool {
+        let at = self.video_at.max(dts);
+        if let Some(heard) = &mut self.heard
+            && heard.filled_until.is_some_and(|until| (heard.dts..until).contains(&dts))
+        {
+            heard.at = at;
+            return false;
+        }
+
+        let before = self.heard.replace(HeardAudio { at, dts, filled_until: None });
+        if let Some((before, config)) = before.zip(self.config.as_ref())
+            && before.filled_until.is_none()
+            && (HOLE_US_MIN..AUDIO_AWAITED_US).contains(&dts.since(before.dts))
+        {
+            let frame_us = next_frame(Time(0), config.rate_hz).0;
+            fill(
+                config,
+                next_frame(before.dts, config.rate_hz)..Time(dts.0.saturating_sub(frame_us / 2)),
+                emit,
+            );
+        }
+        true
+    }
+
+    fn on_video(&mut self, dts: Time, emit: impl FnMut(Frame)) {
+        // By the frame before: after a pause of everything, the audio is about to come too.
+        let before = std::mem::replace(&mut self.video_at, dts);
+        let Some((heard, config)) = self.heard.as_mut().zip(self.config.as_ref()) else { return };
+        if before.since(heard.at) > STOPPED_IN_SEGMENTS_US {
+            let from = heard.filled_until.unwrap_or_else(|| next_frame(heard.dts, config.rate_hz));
+            heard.filled_until = fill(config, from..dts, emit).or(heard.filled_until);
+        }
+    }
+}
+
+/// Emits silent frames for a time, and returns where they end. `None`: there were none.
+fn fill(config: &AudioConfig, time: Range<Time>, mut emit: impl FnMut(Frame)) -> Option<Time> {
+    let silence = silent_frame(config).filter(|_| !time.is_empty())?;
+    let mut dts = time.start.max(Time(time.end.0.saturating_sub(FILLED_US_MAX)));
+    while dts < time.end {
+        let data = Bytes::from_static(silence);
+        emit(Frame { kind: MediaKind::Audio, dts, pts: dts, keyframe: true, data });
+        dts = next_frame(dts, config.rate_hz).max(Time(dts.0 + 1));
+    }
+    Some(dts)
 }
 
 /// The time of the frame after one at `at`. It is counted in samples, so that no rounding adds up.

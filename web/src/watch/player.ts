@@ -136,7 +136,12 @@ export class Player {
       }
       // HLS would play the last seconds of a stream that has just ended, as if they were live.
       const { kind } = await knock(this.place);
-      if (turn !== this.turn || kind === "ended") return false;
+      if (turn !== this.turn) return false;
+      if (kind === "ended" || kind === "waiting") {
+        this.seen = true;
+        this.become({ kind: "ended" });
+        return false;
+      }
 
       // A node that is busy makes no renditions.
       this.quality = "source";

@@ -15,7 +15,8 @@ use crate::{
     dropped::{DropCause, Dropped},
     media::{Frame, Time, Unit},
     mp4::{Fragmenter, InterleavedUnit, Interleaver, Mp4Error, Purpose, Tracks},
-    parameter_sets::{changed_config, changes_sps},
+    parameter_sets::changed_config,
+    silence::PauseFiller,
 };
 
 /// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
@@ -29,9 +30,6 @@ const PART_US_SOON: u64 = PART_US - 2_000;
 const OVER_US: u64 = 450_000;
 /// The most a playlist says a segment lasts beyond its target.
 const OVER_US_MAX: u64 = 499_000;
-/// The shortest segment between two changes of the SPS. Some encoders number it anew at each key
-/// frame, and the numbers of segments must not outrun the seconds.
-const BETWEEN_CHANGES_US_MIN: u64 = 1_000_000;
 
 /// One stream for HLS.
 #[derive(Debug)]
@@ -69,6 +67,7 @@ pub struct Segmenter {
 /// From units to bytes.
 #[derive(Debug)]
 struct Muxer {
+    pauses: PauseFiller,
     feed: Interleaver,
     /// The current tracks and their init segment.
     coded: Option<Arc<InitSection>>,
@@ -119,7 +118,7 @@ impl Segmenter {
     pub fn push(&mut self, unit: Unit, wall_ms: u64) -> bool {
         let before = self.edge();
         if !self.ended {
-            self.writing.feed.push(unit);
+            self.writing.push(unit);
             self.drain(wall_ms);
         }
         self.edge() != before
@@ -294,7 +293,8 @@ impl Segmenter {
         let (passed, wanted) = (frame.dts.since(open.begins), us(self.settings.segment));
         // Key frames come a little early by rounding, or much too early.
         let is_good = frame.keyframe && (frame.kind == MediaKind::Video || !has_video);
-        if is_good && (passed >= wanted - wanted / 8 || self.is_init_segment_due(open, frame)) {
+        // New parameter sets cut nothing: renditions, which have their own, must cut alike.
+        if is_good && passed >= wanted - wanted / 8 {
             return true;
         }
         let longest = match self.target_s {
@@ -307,15 +307,6 @@ impl Segmenter {
             MediaKind::Audio => (self.pace.audio.us, if has_video { STEP_US_MAX / 2 } else { 0 }),
         };
         passed + lasts > longest + grace || self.open_bytes() > self.settings.bytes_max / 4
-    }
-
-    /// Whether a key frame ends the open segment early, because it has another SPS.
-    fn is_init_segment_due(&self, open: &Segment, frame: &Frame) -> bool {
-        let follows_change =
-            self.kept.back().is_some_and(|before| !Arc::ptr_eq(&before.coded, &open.coded));
-        let shortest_us = if follows_change { BETWEEN_CHANGES_US_MIN } else { PART_US_MIN };
-        frame.dts.since(open.begins) >= shortest_us
-            && open.coded.tracks.video.as_ref().is_some_and(|video| changes_sps(video, frame))
     }
 
     /// Whether a part ends before this frame.
@@ -433,12 +424,22 @@ impl Muxer {
     fn new() -> Self {
         let feed = Interleaver::new(Purpose::Segments);
         Self {
+            pauses: PauseFiller::default(),
             feed,
             coded: None,
             heads: 0,
             fragmenter: None,
             fault: None,
             dropped: Dropped::default(),
+        }
+    }
+
+    fn push(&mut self, unit: Unit) {
+        self.feed.await_audio(self.pauses.patience_us());
+        if self.pauses.admit(&unit, |silence| self.feed.push(Unit::Frame(silence))) {
+            self.feed.push(unit);
+        } else {
+            self.dropped.add(1, DropCause::Late);
         }
     }
 }

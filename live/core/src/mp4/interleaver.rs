@@ -82,6 +82,8 @@ pub struct Interleaver {
     latest: Option<Time>,
     /// How long after the one before the latest frame was, in microseconds.
     pause_us: Option<u64>,
+    /// Video waits at least this long for the audio of its time, in microseconds.
+    audio_patience_us: u64,
     out: VecDeque<InterleavedUnit>,
 }
 
@@ -131,6 +133,7 @@ impl Interleaver {
             settling_since: None,
             latest: None,
             pause_us: None,
+            audio_patience_us: 0,
             out: VecDeque::new(),
         }
     }
@@ -147,6 +150,11 @@ impl Interleaver {
             self.detect_tracks(false);
         }
         self.release(false);
+    }
+
+    /// Lets video wait longer for its audio, which is sure to come within so many microseconds.
+    pub(crate) const fn await_audio(&mut self, patience_us: u64) {
+        self.audio_patience_us = patience_us;
     }
 
     /// The next thing in order, if it is known.
@@ -437,7 +445,8 @@ impl Interleaver {
                 (None, Some(_)) => MediaKind::Audio,
             };
             if one_waits && both && !everything && !self.is_full() {
-                let patience_us = PATIENCE_US + self.lane(other(next)).late_us;
+                let least_us = if next == MediaKind::Video { self.audio_patience_us } else { 0 };
+                let patience_us = least_us.max(PATIENCE_US + self.lane(other(next)).late_us);
                 let queue = &self.lane(next).waiting;
                 let held = queue.front().zip(queue.back());
                 if held.is_none_or(|(first, last)| last.dts.since(first.dts) < patience_us) {

@@ -40,18 +40,6 @@ pub fn is_interchangeable(one: &VideoConfig, other: &VideoConfig) -> bool {
 /// The configuration for a file or a segment that begins with a key frame. `None`: the frame is no
 /// key frame of video, or its parameter sets change nothing in `config`.
 pub(crate) fn changed_config(config: &VideoConfig, frame: &Frame) -> Option<VideoConfig> {
-    let (_, after) = sets_around(config, frame)?;
-    after.config()
-}
-
-/// Whether it is a key frame that brings another SPS than the one in `config`.
-pub(crate) fn changes_sps(config: &VideoConfig, frame: &Frame) -> bool {
-    sets_around(config, frame)
-        .is_some_and(|(before, after)| before.active_sps() != after.active_sps())
-}
-
-/// The sets before and after a key frame, if it changes them.
-fn sets_around(config: &VideoConfig, frame: &Frame) -> Option<(ParameterSets, ParameterSets)> {
     (frame.kind == MediaKind::Video && frame.keyframe).then_some(())?;
     let codec = NalCodec::of(config.codec)?;
     let (lead, picture) = codec.split_at_picture(&frame.data);
@@ -61,7 +49,7 @@ fn sets_around(config: &VideoConfig, frame: &Frame) -> Option<(ParameterSets, Pa
     let mut after = before.clone();
     after.update_from(lead);
     after.activate(h264::nals(picture).next().unwrap_or_default());
-    (before != after).then_some((before, after))
+    (before != after).then(|| after.config())?
 }
 
 /// What a decoder is opened for.

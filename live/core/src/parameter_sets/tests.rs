@@ -168,10 +168,10 @@ fn each_file_of_a_recording_states_the_sets_of_its_first_key_frame() {
 }
 
 #[test]
-fn a_new_sps_begins_a_segment_at_once_but_not_at_every_frame() {
+fn a_new_sps_cuts_no_segment_short_and_is_stated_for_the_next() {
     let gops = [(config(SPS, PPS), IDR), (config(RENUMBERED_SPS, SECOND_PPS), SECOND_IDR)];
     let mut segmenter = Segmenter::new(Settings::default(), 0);
-    for (ms, gop) in [(0, 0), (600, 1), (1_200, 0), (1_800, 0), (2_400, 0)] {
+    for (ms, gop) in [(0, 0), (600, 1), (1_200, 0), (1_800, 1), (2_400, 1)] {
         let (config, slice) = &gops[gop];
         let at = Time::from_ms(ms);
         segmenter.push(Unit::Video(Arc::clone(config)), 0);
@@ -181,7 +181,7 @@ fn a_new_sps_begins_a_segment_at_once_but_not_at_every_frame() {
 
     let playlist = segmenter.playlist("").unwrap();
     let lengths: Vec<_> = playlist.lines().filter_map(|it| it.strip_prefix("#EXTINF:")).collect();
-    assert!(lengths[0].starts_with("0.6") && lengths[1].starts_with("1.2"), "{playlist}");
+    assert!(lengths[0].starts_with("1.8"), "{playlist}");
     let File::Ready(second) = segmenter.file("0-2.mp4") else { panic!("{playlist}") };
     assert!(has_record(&second, &gops[1].0));
 }

@@ -1,6 +1,6 @@
 //! RTMP server session for publishers and players.
 
-use std::fmt;
+use std::{collections::BTreeSet, fmt, iter};
 
 use bytes::Bytes;
 use proto::media::MediaKind;
@@ -301,7 +301,7 @@ impl Server {
             stream.clone_into(&mut request.stream);
         }
         if !query.is_empty() {
-            query.clone_into(&mut request.query);
+            request.query = joined_query(query, &request.query);
         }
         self.state = State::Asking(role);
         Ok(Some(match role {
@@ -314,7 +314,28 @@ impl Server {
     }
 }
 
+/// The parameters behind a stream key, and those behind the application that have other names.
+fn joined_query(of_key: &str, of_app: &str) -> String {
+    fn name(parameter: &str) -> &str {
+        parameter.split_once('=').map_or(parameter, |(name, _)| name)
+    }
+    let taken: BTreeSet<&str> = of_key.split('&').map(name).collect();
+    let others = of_app.split('&').filter(|it| !it.is_empty() && !taken.contains(name(it)));
+    iter::once(of_key).chain(others).collect::<Vec<_>>().join("&")
+}
+
 /// What is before the first `?`, and what is behind it.
 fn split_query(name: &str) -> (&str, &str) {
     name.split_once('?').unwrap_or((name, ""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::joined_query;
+
+    #[test]
+    fn a_keys_query_adds_to_the_applications_and_wins_where_both_have_a_name() {
+        assert_eq!(joined_query("backup=1&t=2", "sign=x&t=1"), "backup=1&t=2&sign=x");
+        assert_eq!(joined_query("a=1", ""), "a=1");
+    }
 }

@@ -80,6 +80,8 @@ impl StreamId {
                 Some(("m", _)) => return Err(Rejection::Playback),
                 Some(("t", "stream")) => {}
                 Some(("t", _)) => return Err(Rejection::StreamId),
+                // MediaMTX's password, of which no part may pass for another parameter.
+                Some(("s", value)) => parameters.push(format!("s={}", value.replace('&', "%26"))),
                 Some(_) => parameters.push(piece.trim().to_owned()),
                 // Encoders do not escape a comma in their device's name.
                 None => {
@@ -243,7 +245,7 @@ mod tests {
             ("publish%3Asite%2Fhall%2Fcam", ["site/hall", "cam", ""]),
             ("publish:show:ada:p&ss", ["", "show", "user=ada&pass=p%26ss"]),
             ("publish:show:ada:pw:at=1:2", ["", "show", "user=ada&pass=pw&at=1:2"]),
-            ("#!::m=publish,r=show,u=ada,s=pw", ["", "show", "u=ada&s=pw"]),
+            ("#!::m=publish,r=show,u=ada,s=p&w", ["", "show", "u=ada&s=p%26w"]),
             ("#!::h=live/show,m=publish", ["live", "show", ""]),
             ("#!::h=live/show?secret=a/b,m=PUBLISH", ["live", "show", "secret=a/b"]),
             ("#!::h=srs.example/tv/show,m=publish", ["tv", "show", ""]),

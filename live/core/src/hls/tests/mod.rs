@@ -51,6 +51,34 @@ fn a_viewer_gets_segments_of_two_seconds_in_parts_of_a_third() {
 }
 
 #[test]
+fn a_pause_of_the_audio_becomes_silence_in_the_segments_of_its_time() {
+    let audio_at = |unit: &Unit| match unit {
+        Unit::Frame(frame) if frame.kind == MediaKind::Audio => Some(frame.dts),
+        _ => None,
+    };
+    for pause_ms in [4_000..6_500, 4_000..11_000] {
+        let pause = Time::from_ms(pause_ms.start)..Time::from_ms(pause_ms.end);
+        let mut units = stream(20, 25, 50);
+        let whole = units.iter().filter_map(audio_at).count();
+        units.retain(|unit| audio_at(unit).is_none_or(|dts| !pause.contains(&dts)));
+
+        let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
+        let mut watcher = Watcher::default();
+        for unit in units {
+            play(&mut segmenter, &mut watcher, [unit]);
+            let [video, audio] = watcher.samples(&segmenter);
+            assert!(audio + 10 >= video * whole / 500, "{audio} beside {video} frames of video");
+        }
+        segmenter.end(WALL_MS);
+        watcher.check(&segmenter);
+
+        assert!(!segmenter.playlist("").unwrap().contains("#EXT-X-DISCONTINUITY\n"));
+        let [video, audio] = watcher.samples(&segmenter);
+        assert!(video == 500 && audio.abs_diff(whole) <= 2, "{video}, and {audio} of {whole}");
+    }
+}
+
+#[test]
 fn a_stream_that_ends_early_can_be_watched_to_its_end() {
     let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
     play(&mut segmenter, &mut Watcher::default(), stream(1, 25, 50));
