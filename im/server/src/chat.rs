@@ -153,6 +153,7 @@ impl Chat {
         let mut egresses = self.shared.log.subscribe::<Egresses>();
         let mut operators = self.shared.log.subscribe::<Operators>();
         let mut stream_bans = self.shared.log.subscribe::<StreamBans>();
+        let mut gifts = Box::pin(self.push_gifts());
         loop {
             let hub_at = self.hub.lock().poll_timeout();
             let live_at = self.live.lock().poll_timeout();
@@ -171,6 +172,7 @@ impl Chat {
                 update = egresses.next() => self.follow_broadcasts(update),
                 _rights_lost = operators.next() => self.check_room_tokens(None),
                 update = stream_bans.next() => self.follow_stream_bans(update),
+                never = &mut gifts => match never {},
             }
             let now = Instant::now();
             self.hub(|hub| hub.handle_timeout(now));
@@ -236,7 +238,10 @@ impl Chat {
         // A host may have changed what a back end's token says, for as long as its bearer stays.
         let state = self.shared.log.state();
         let bearer = token.grant.room.as_ref().zip(token.identity.as_ref());
-        let participant = bearer.and_then(|(room, bearer)| state.rooms.participant(room, bearer));
+        let participant = bearer.and_then(|(room, bearer)| {
+            let in_meeting = || Some(state.doors.of(room)?.participant(&state, bearer)?.1);
+            state.rooms.participant(room, bearer).or_else(in_meeting)
+        });
         let permission = participant.map_or(&of_token, |participant| &participant.permission);
         if permission.can_publish_data { TokenRight::Write } else { TokenRight::Read }
     }
