@@ -12,6 +12,7 @@ mod calls;
 mod chat;
 mod context;
 mod device_prober;
+mod gifts;
 mod hold;
 pub mod log;
 pub mod mint;
