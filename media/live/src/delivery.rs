@@ -18,7 +18,7 @@ use media_model::{
     task::{NewStep, NewTask, TaskState},
     unit::{Seconds, Timestamp},
 };
-use proto::recorded_file::RecordedFile;
+use proto::{egress::model::is_off_air, recorded_file::RecordedFile};
 use serde_json::{Map, Value, json};
 
 use crate::{
@@ -146,6 +146,8 @@ impl<'a> Delivery<'a> {
         };
         // The assets of tasks start no orchestrations.
         let (source, expires_at) = match self.purpose {
+            // Such an asset names no stream, so only its source keeps it from the lower roles.
+            Purpose::Files if is_off_air(&task.stream) => (AssetSource::Call, None),
             Purpose::Files => (AssetSource::Live, None),
             Purpose::Pieces => {
                 (AssetSource::Task, Some((self.node.context.log.now() + PIECE_KEPT_FOR).into()))

@@ -10,12 +10,15 @@ use media_api::{
 };
 use media_library::{AssetRecord, Change};
 use media_model::{
-    asset::{AssetSource, PlaybackUrls},
+    asset::{Asset, AssetSource, PlaybackUrls},
     encryption::Encryption,
     review::Verdict,
     unit::Seconds,
 };
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    egress::model::is_off_air,
+    error::{ErrorCode, NodeError},
+};
 
 use crate::{
     Playback,
@@ -143,13 +146,17 @@ async fn preview(
 
 /// Of the operators, only admins listen to recorded calls. A task may have been given one.
 fn check_may_hear(request: &LibraryRequest, record: &AssetRecord) -> Result<(), Error> {
-    if request.is_of_lower_role()
-        && matches!(record.asset.source, AssetSource::Call | AssetSource::Task)
-    {
+    if request.is_of_lower_role() && is_for_admins(&record.asset) {
         let message = "the recording of a call, or the result of a task, needs the role admin";
         return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
     }
     Ok(())
+}
+
+/// The stream of a private call, or a copy of it, can also be recorded like any other.
+fn is_for_admins(asset: &Asset) -> bool {
+    matches!(asset.source, AssetSource::Call | AssetSource::Task)
+        || asset.stream.as_deref().is_some_and(is_off_air)
 }
 
 fn signed_urls(
@@ -255,4 +262,20 @@ async fn decrypt(
         .commit(vec![Change::Encrypt { asset: record.asset.id, encryption: None }])
         .await?;
     Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Asset, AssetSource, is_for_admins};
+
+    #[test]
+    fn a_private_call_is_for_admins_also_when_its_stream_was_recorded() {
+        let recording = |stream: &str| Asset {
+            source: AssetSource::Live,
+            stream: Some(stream.into()),
+            ..Asset::default()
+        };
+        let streams = ["stoa.rec.board-1", "stoa.rec.board-1-watermarked", "show"];
+        assert_eq!(streams.map(|stream| is_for_admins(&recording(stream))), [true, true, false]);
+    }
 }
