@@ -54,8 +54,9 @@ export class SlackExport {
 
   group(source, file) {
     const members = (source.members ?? []).filter((user) => !this.users.get(user)?.deleted);
-    // An archived channel has no members, and a group needs an owner.
-    const owner = members.includes(source.creator) ? source.creator : (members[0] ?? (source.creator || "USLACKBOT"));
+    // An archived channel has no members, and a group needs an owner. That must be no person: a creator who has left
+    // would read it, and it would end with their account.
+    const owner = members.includes(source.creator) ? source.creator : (members[0] ?? "USLACKBOT");
     const name = file === "mpims.json" ? members.map((user) => this.names.get(user) ?? user).join(", ") : source.name;
     const text = (field) => clip(plainText(field?.value ?? "", this.names), ABOUT_BYTES_MAX);
 

@@ -13,8 +13,8 @@ const REACTION_BYTES_MAX = 32;
 /** Of one message, so that a dry run can name all their accounts. */
 const REACTING_USERS_MAX = 200;
 
-/** Slack's notices of joins, topics, pins and the like. */
-const NOTICE = /^(?:channel|group)_|^(?:un)?pinned_item$|^bot_(?:add|remove|enable|disable)$/;
+/** Slack's notices of joins, topics, pins and the like, and what stands for the deleted root of a thread. */
+const NOTICE = /^(?:channel|group)_|^(?:un)?pinned_item$|^bot_(?:add|remove|enable|disable)$|^tombstone$/;
 
 /** Slack's times are seconds, as a number or as text with six decimals. */
 export function millis(time) {
@@ -96,12 +96,14 @@ function presentMessages(records) {
 /** An export has no files, only links. Apps often leave `text` empty. */
 function markupOf({ text, changes, comment, blocks, attachments, files }) {
   const ofBlocks = () => (blocks ?? []).map((block) => block.text?.text);
-  const ofAttachments = () => (attachments ?? []).map((one) => [one.pretext, one.title, one.text].filter(Boolean).join("\n") || one.fallback);
+  const isLinkPreview = (one) => (one.from_url || one.original_url) && !one.is_share;
+  const textOf = (one) => [one.pretext, one.title, one.text].filter(Boolean).join("\n") || one.fallback;
   const words = changes.at(-1)?.text || text || comment?.comment;
 
   // Not `url_private`, which carries a token for all files of the export.
   const links = (files ?? []).map(({ name, permalink }) => (name && permalink ? `<${permalink}|${name}>` : name));
-  return [...(words ? [words] : [...ofBlocks(), ...ofAttachments()]), ...links].filter(Boolean).join("\n");
+  const attached = (attachments ?? []).filter((one) => !words || !isLinkPreview(one)).map(textOf);
+  return [...(words ? [words] : ofBlocks()), ...attached, ...links].filter(Boolean).join("\n");
 }
 
 /** Slack's messages can be longer than Stoa's. */
