@@ -17,9 +17,10 @@ use proto::{
         reject::{LimitKind, Part},
     },
     level::Level,
+    time::LogTime,
 };
 
-use crate::{actor::VerifiedActor, check, key, thread::OpenThread, thread_cursor, tx::Tx};
+use crate::{actor::VerifiedActor, check, guard, key, thread::OpenThread, thread_cursor, tx::Tx};
 
 /// A conversation with one participant's part in it.
 struct Participation<'a> {
@@ -42,6 +43,14 @@ impl<'a> Participation<'a> {
     fn thread(&self, tx: &Tx<'_>, root: Sequence) -> Result<OpenThread<'a>, Reject> {
         OpenThread::new(tx, self.conversation, root, self.member.visible_from)
     }
+
+    /// The last message, or the last one that was stored by a time.
+    fn last_as_of(&self, tx: &Tx<'_>, time: Option<LogTime>) -> Sequence {
+        let Self { conversation, head, .. } = self;
+        time.map_or(head.head, |time| {
+            guard::last_stored_by(tx, conversation, head, head.head, time)
+        })
+    }
 }
 
 /// The first message a participant can see.
@@ -49,12 +58,14 @@ pub(crate) fn first_visible(head: &Head, member: &Member, own: &UserConversation
     head.first.max(member.visible_from).max(own.cleared.next())
 }
 
-/// Does what a user asks about a conversation of its.
+/// Does what a user asks about a conversation of its. Clearing and hiding spare the messages that
+/// are later than `as_of`.
 pub(crate) fn act(
     tx: &mut Tx<'_>,
     asker: &VerifiedActor,
     conversation: &ConversationId,
     action: &ConversationAction,
+    as_of: Option<LogTime>,
 ) -> Result<Reply, Reject> {
     let user = asker.user()?;
     let part = Participation::read(tx, user, conversation).ok_or(Reject::ConversationNotFound)?;
@@ -62,8 +73,8 @@ pub(crate) fn act(
         ConversationAction::Read { seq } => read(tx, part, *seq),
         ConversationAction::Delivered { seq } => delivered(tx, part, *seq),
         ConversationAction::Update(change) => update(tx, part, change),
-        ConversationAction::Clear => Ok(clear(tx, part)),
-        ConversationAction::Hide { clear } => Ok(hide(tx, part, *clear)),
+        ConversationAction::Clear => Ok(clear(tx, part, as_of)),
+        ConversationAction::Hide { clear } => Ok(hide(tx, part, *clear, as_of)),
         ConversationAction::HideMessages { seqs } => hide_messages(tx, &part, seqs),
         ConversationAction::ReadThread { root, seq } => read_thread(tx, &part, *root, *seq),
         ConversationAction::FollowThread { root, on } => {
@@ -233,23 +244,28 @@ fn keep(tx: &mut Tx<'_>, part: &Participation<'_>, own: &UserConversation) {
     tx.changed(part.user, Entity::Conversation(part.conversation.clone()));
 }
 
-fn clear(tx: &mut Tx<'_>, mut part: Participation<'_>) -> Reply {
-    let head = part.head.head;
-    let moved = move_read(tx, &mut part, head);
-    if moved || part.own.cleared < head {
-        keep(tx, &part, &UserConversation { cleared: head, ..part.own.clone() });
+fn clear(tx: &mut Tx<'_>, mut part: Participation<'_>, as_of: Option<LogTime>) -> Reply {
+    let cleared = part.last_as_of(tx, as_of).max(part.own.cleared);
+    let moved = move_read(tx, &mut part, cleared);
+    if moved || part.own.cleared < cleared {
+        keep(tx, &part, &UserConversation { cleared, ..part.own.clone() });
     }
     Reply::Done
 }
 
-fn hide(tx: &mut Tx<'_>, mut part: Participation<'_>, and_clear: bool) -> Reply {
-    let head = part.head.head;
-    let mut own = UserConversation { hidden: Some(head), ..part.own.clone() };
+fn hide(
+    tx: &mut Tx<'_>,
+    mut part: Participation<'_>,
+    and_clear: bool,
+    as_of: Option<LogTime>,
+) -> Reply {
+    let last = part.last_as_of(tx, as_of);
+    let mut own = UserConversation { hidden: part.own.hidden.max(Some(last)), ..part.own.clone() };
     own.settings.pinned = false;
     let mut moved = false;
     if and_clear {
-        moved = move_read(tx, &mut part, head);
-        own.cleared = head;
+        moved = move_read(tx, &mut part, last);
+        own.cleared = own.cleared.max(last);
     }
     if moved || own != part.own {
         count_pinned(tx, part.user, part.own.settings.pinned, false);

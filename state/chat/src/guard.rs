@@ -11,7 +11,7 @@ use proto::{
 
 use crate::{
     actor::VerifiedActor,
-    key,
+    conversation, key,
     message::Timing,
     request_key::{self, Outcome},
     tx::Tx,
@@ -62,8 +62,7 @@ fn act_on_known(
             {
                 *seq = last_stored_by(tx, conversation, &head, *seq, as_of);
             }
-            let lowered = Action::Conversation { conversation: conversation.clone(), action };
-            crate::act(tx, actor, &lowered, Timing::Now)
+            conversation::act(tx, actor, conversation, &action, Some(as_of))
         }
         _ => crate::act(tx, actor, action, Timing::Now),
     }

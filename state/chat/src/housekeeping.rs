@@ -17,8 +17,9 @@ use crate::{
     expiry::{ExpiryTask, reschedule_trim, schedule, unschedule},
     group, idempotency,
     key::{self, Key, Rest, table},
-    live_chat_lease, message, message_edit, relation, request_key, scheduled, thread,
-    thread_cursor,
+    live_chat_lease, message, message_edit,
+    own_unread::OwnUnread,
+    relation, request_key, scheduled, thread, thread_cursor,
     tx::{self, Tx},
 };
 
@@ -199,10 +200,14 @@ fn remove_message(
     if matches!(message.body, Body::Gone { .. }) {
         tx.remove(key::gone(conversation, message.seq));
     }
-    let sent_later =
-        message.sender.as_ref().map(|sender| key::sent_later(conversation, sender, message.seq));
-    if let Some(row) = sent_later.filter(|row| tx.has(row)) {
-        tx.remove(row);
+    if let Some(sender) = &message.sender {
+        let sent_later = key::sent_later(conversation, sender, message.seq);
+        let own = OwnUnread { conversation, sender, thread: message.options.thread };
+        if tx.has(&sent_later) {
+            tx.remove(sent_later);
+        } else if own.contains(tx, message.seq) {
+            tx.remove(own.row(message.seq));
+        }
     }
     thread::on_trimmed(tx, conversation, message);
     tx.remove(key::message(conversation, message.seq));

@@ -87,11 +87,13 @@ pub(crate) mod table {
     pub(crate) const SCHEDULED: u8 = b'Z';
     pub(crate) const SCHEDULE_WHEEL: u8 = b'J';
     pub(crate) const SENT_LATER: u8 = b'y';
+    pub(crate) const OWN_UNREAD: u8 = b'+';
     pub(crate) const PEER_MOVED: u8 = b'P';
     pub(crate) const PROFILE_CHANGED: u8 = b'N';
     pub(crate) const CHANNEL: u8 = b'&';
     pub(crate) const COMMUNITY_CHANNEL: u8 = b'*';
     pub(crate) const ERASED: u8 = b'!';
+    pub(crate) const IMPORTED_UP_TO: u8 = b'^';
     pub(crate) const REQUEST_KEY: u8 = b'#';
     pub(crate) const REQUEST_KEY_ORDER: u8 = b'$';
     pub(crate) const REQUEST_KEY_RANGE: u8 = b'%';
@@ -273,6 +275,11 @@ pub(crate) fn channel(group: &GroupId) -> Row<Channel> {
     Key::of(table::CHANNEL).text(group.as_str()).row()
 }
 
+/// An imported group that nobody has left, and up to where all its messages are imported ones.
+pub(crate) fn imported_up_to(group: &GroupId) -> Row<Sequence> {
+    Key::of(table::IMPORTED_UP_TO).text(group.as_str()).row()
+}
+
 /// The index of channels by community.
 pub(crate) fn community_channel(community: &GroupId, channel: &GroupId) -> Row<()> {
     Key::of(table::COMMUNITY_CHANNEL).text(community.as_str()).text(channel.as_str()).row()
@@ -443,9 +450,14 @@ pub(crate) fn scheduled(user: &UserId, key: ClientKey) -> Row<ScheduledMessage> 
     Key::of(table::SCHEDULED).user(user).raw(&key.0).row()
 }
 
-/// A message that its sender's cursor did not follow, and that must not count as unread for them.
+/// A message that was scheduled below level 5, and must not count as unread for its sender.
 pub(crate) fn sent_later(conversation: &ConversationId, sender: &UserId, seq: Sequence) -> Row<()> {
     Key::of(table::SENT_LATER).conversation(conversation).user(sender).number(seq.0).row()
+}
+
+/// The number of a message in a list of `OwnUnread`, whose rows begin with `list`.
+pub(crate) fn own_unread(list: Key, seq: Sequence) -> Row<u64> {
+    list.number(seq.0).row()
 }
 
 /// When the peer of a user's private conversation last moved a cursor without sending.

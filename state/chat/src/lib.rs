@@ -86,7 +86,7 @@
 //! `guard` conditions of late and repeated requests; `request_key` their keys;
 //! `idempotency` the keys of sends; `expiry` scheduled tasks; `housekeeping` their runner; `query`
 //! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
-//! `traces` all that a user wrote;
+//! `traces` all that a user wrote; `own_unread` own messages after the cursor;
 //! `key`, `tx` rows; `invariant` consistency checks.
 #![no_std]
 extern crate alloc;
@@ -113,6 +113,7 @@ mod message_edit;
 mod message_import;
 mod mute;
 mod offline;
+mod own_unread;
 mod people;
 mod profile;
 mod query;
@@ -229,7 +230,7 @@ fn act(
             message_edit::act(tx, asker, conversation, *seq, action)
         }
         Action::Conversation { conversation, action } => {
-            conversation::act(tx, asker, conversation, action)
+            conversation::act(tx, asker, conversation, action, None)
         }
         Action::Configure(settings) => configure(tx, asker, settings),
         Action::Live { room, action } => live_chat_lease::act(tx, asker, room, action),

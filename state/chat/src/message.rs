@@ -14,6 +14,7 @@ use proto::{
         message::SystemMessage,
         reject::LimitKind,
     },
+    level::Level,
     store::View,
     time::LogTime,
 };
@@ -26,7 +27,8 @@ use crate::{
     idempotency::{self, CompletedRequest},
     key,
     mute::{is_banned, muted_until},
-    thread::OpenThread,
+    own_unread::OwnUnread,
+    thread::{OpenThread, is_counted},
     tx::{self, Tx},
 };
 
@@ -91,7 +93,7 @@ pub(crate) fn send(
     let sender_read = (read < seq).then_some(read);
     append(tx, conversation, &mut head, letter, send.content.clone(), sender_read);
     if sender_read.is_some() || timing == Timing::Scheduled {
-        tx.put(key::sent_later(conversation, user, seq), &());
+        exempt_from_own_unread(tx, &head, user, send);
     }
 
     if let Some(thread) = thread {
@@ -107,6 +109,16 @@ pub(crate) fn send(
     let at = tx.at;
     idempotency::remember(tx, conversation, user, send.key, &CompletedRequest::Sent { seq, at });
     Ok(Reply::Sent { seq, at, duplicate: false })
+}
+
+/// Keeps the head's last message out of the unread count of its sender, whose cursor is before it.
+fn exempt_from_own_unread(tx: &mut Tx<'_>, head: &Head, sender: &UserId, send: &Send) {
+    let Send { conversation, options, .. } = send;
+    if tx.level < Level::RELEASE_0_4 {
+        tx.put(key::sent_later(conversation, sender, head.head), &());
+    } else if is_counted(head, options) {
+        OwnUnread { conversation, sender, thread: options.thread }.add(tx, head.head);
+    }
 }
 
 /// Where a member's read cursor is after sending the message `seq`.

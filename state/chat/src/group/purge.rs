@@ -8,7 +8,7 @@ use proto::{
 };
 
 use super::{
-    GroupContext, channel, info,
+    GroupContext, channel, import, info,
     member::{emit_left, remove_membership, remove_rows, set_owner},
 };
 use crate::{
@@ -44,6 +44,7 @@ pub(crate) fn group(tx: &mut Tx<'_>, id: &GroupId, budget: usize) -> (usize, boo
     }
     tx.remove(key::attributes(id));
     tx.remove(key::counters(id));
+    import::close(tx, id);
     let of_messages = [
         table::MESSAGE,
         table::EDIT,
@@ -53,6 +54,7 @@ pub(crate) fn group(tx: &mut Tx<'_>, id: &GroupId, budget: usize) -> (usize, boo
         table::MENTION,
         table::GONE,
         table::SENT_LATER,
+        table::OWN_UNREAD,
         table::THREAD,
         table::THREAD_ORDER,
         table::REPLY,

@@ -19,6 +19,7 @@ use super::{Rule, Violation, all, hold};
 use crate::{
     idempotency::CompletedRequest,
     key::{self, Rest, table},
+    own_unread::OwnUnread,
 };
 
 type Messages = BTreeMap<(ConversationId, u64), Message>;
@@ -89,8 +90,10 @@ fn check_cursors(
     let after = messages.iter().filter(|message| message.seq > member.read);
     let counting = after.filter(|message| head.counts && message.may_count());
     // Own messages that the cursor did not follow are in the count; queries take them off.
+    let own = OwnUnread { conversation, sender: user, thread: None };
     let others = counting.filter(|message| {
         message.sender.as_ref() != Some(user)
+            || own.contains(view, message.seq)
             || view.get(key::sent_later(conversation, user, message.seq).bytes()).is_some()
     });
     let unread = head.counted.saturating_sub(member.read_counted.max(head.counted_before));

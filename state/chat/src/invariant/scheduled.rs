@@ -39,5 +39,26 @@ pub(super) fn check(view: &dyn View) -> Result<(), Violation> {
             key::sent_later(conversation, user, *seq).into_bytes()
         })?;
     }
+    check_own_unread(view)
+}
+
+/// Each row is of a message that is kept, and the numbers have no gaps.
+fn check_own_unread(view: &dyn View) -> Result<(), Violation> {
+    let rows: BTreeMap<((ConversationId, u64, UserId), Sequence), u64> =
+        all(view, table::OWN_UNREAD, |rest| {
+            Some(((rest.conversation()?, rest.number()?, rest.user()?), rest.sequence()?))
+        })?;
+    let mut previous = None;
+    for ((list @ (conversation, _, user), seq), number) in &rows {
+        let is_dismissed = view.get(key::head(conversation).bytes()).is_none();
+        let message = tx::read(view, &key::message(conversation, *seq));
+        let is_own = message.is_some_and(|message| message.sender.as_ref() == Some(user));
+        let follows =
+            previous.is_none_or(|(other, before): (_, u64)| other != list || before + 1 == *number);
+        hold(Rule::Scheduled, is_dismissed || (is_own && follows), || {
+            key::message(conversation, *seq).into_bytes()
+        })?;
+        previous = Some((list, *number));
+    }
     Ok(())
 }

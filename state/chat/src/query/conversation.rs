@@ -18,6 +18,7 @@ use super::{Reader, details, thread::VisibleThreads};
 use crate::{
     conversation::first_visible,
     key::{self, Key, Rest, table},
+    own_unread::OwnUnread,
     tx,
 };
 
@@ -107,12 +108,24 @@ fn unread(
         let message: Option<Message> = reader.read(&key::message(conversation, *seq));
         message.is_some_and(|message| message.may_count() && !gone.contains(seq))
     });
-    let lost = gone.len() + exempt.count();
-    counted.saturating_sub(u64::try_from(lost).unwrap_or(u64::MAX))
+    let own = OwnUnread { conversation, sender: user, thread: None };
+    counted.saturating_sub(count_with_own(reader, own, from, gone.iter().copied().chain(exempt)))
+}
+
+/// How many messages are the user's own from `from` on, or among `others`, or both.
+pub(super) fn count_with_own(
+    reader: &Reader<'_>,
+    own: OwnUnread<'_>,
+    from: Sequence,
+    others: impl Iterator<Item = Sequence>,
+) -> u64 {
+    let count = own.count_from(reader.view, from);
+    let others = others.filter(|seq| count == 0 || !own.contains(reader.view, *seq));
+    count.saturating_add(u64::try_from(others.count()).unwrap_or(u64::MAX))
 }
 
 /// Messages in a range that are not unread for this user alone: hidden ones, and its own that
-/// the cursor did not follow.
+/// were scheduled below level 5.
 pub(super) fn exempt(
     reader: &Reader<'_>,
     user: &UserId,
@@ -177,7 +190,11 @@ pub(super) fn view(
 
     let peer = conversation.pair().and_then(|pair| pair.other(user));
     let peer: Option<Member> = peer.and_then(|peer| reader.read(&key::member(conversation, peer)));
-    let peer = peer.map(|peer| CursorView { read: peer.read, delivered: peer.delivered });
+    let peer = peer.map(|peer| CursorView {
+        read: peer.read,
+        delivered: peer.delivered,
+        visible_from: peer.visible_from,
+    });
     Some(ConversationView {
         conversation: conversation.clone(),
         unread: unread(reader, user, conversation, (&head, &member)),

@@ -15,12 +15,13 @@ use proto::{
 
 use super::{
     Reader,
-    conversation::{exempt, is_mention, sequences},
+    conversation::{count_with_own, exempt, is_mention, sequences},
     details,
 };
 use crate::{
     conversation::first_visible,
     key::{self, Rest, table},
+    own_unread::OwnUnread,
     thread::{self, Thread},
     thread_cursor::{self, ThreadCursor},
     tx,
@@ -254,13 +255,15 @@ impl<'a> VisibleThreads<'a> {
         let Some((from, counted_before)) = first_unread else { return 0 };
 
         let gone = key::in_thread(table::REPLY_GONE, self.conversation, root);
-        let lost = sequences(self.reader, gone, from..Sequence(u64::MAX)).len()
-            + self.count_exempt(root, from);
-        let lost = u64::try_from(lost).unwrap_or(u64::MAX);
+        let gone = sequences(self.reader, gone, from..Sequence(u64::MAX));
+        let others = gone.into_iter().chain(self.exempt_from(root, from));
+        let own =
+            OwnUnread { conversation: self.conversation, sender: self.user, thread: Some(root) };
+        let lost = count_with_own(self.reader, own, from, others);
         thread.counted.saturating_sub(counted_before).saturating_sub(lost)
     }
 
-    fn count_exempt(&self, root: Sequence, from: Sequence) -> usize {
+    fn exempt_from(&self, root: Sequence, from: Sequence) -> Vec<Sequence> {
         let mut known = self.exempt.borrow_mut();
         if from < known.from {
             for seq in exempt(self.reader, self.user, self.conversation, from..known.from) {
@@ -270,7 +273,7 @@ impl<'a> VisibleThreads<'a> {
             }
             known.from = from;
         }
-        known.by_root.get(&root).into_iter().flatten().filter(|seq| **seq >= from).count()
+        known.by_root.get(&root).into_iter().flatten().copied().filter(|seq| *seq >= from).collect()
     }
 
     /// The root of the thread in which a message counts as unread.

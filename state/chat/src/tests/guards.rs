@@ -11,6 +11,7 @@ use proto::{
             Send,
         },
         limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
+        message::RemovalReason,
     },
     time::LogTime,
 };
@@ -118,6 +119,53 @@ fn a_reply_reads_its_thread_as_far_as_its_sender_had_seen() {
         panic!("no total")
     };
     assert_eq!((total.messages, total.thread_unread), (0, 2));
+}
+
+#[test]
+fn own_messages_after_the_cursor_are_taken_off_once_even_if_gone_or_hidden() {
+    for thread in [None, Some(Sequence(1))] {
+        let mut world = bob_wrote(1);
+        world.read("ada", &talk(), 1);
+        for _ in 0..4 {
+            let options = MessageOptions { thread, ..MessageOptions::default() };
+            world.send_all("bob", &talk(), text("question"), options).unwrap();
+            ada_sends(&mut world, &talk(), thread, Seen::UpTo(Sequence(0)));
+        }
+        let unread = |world: &World| {
+            let view = world.view("ada", &talk());
+            if thread.is_some() { view.thread_unread } else { view.unread }
+        };
+        assert_eq!(unread(&world), 4);
+
+        // Hers have the odd numbers.
+        let action = MessageAction::Withdraw { how: RemovalReason::Recalled };
+        let recall = Action::Message { conversation: talk(), seq: Sequence(5), action };
+        world.act(by("ada"), recall).unwrap();
+        let hide = ConversationAction::HideMessages { seqs: [7, 8].map(Sequence).into() };
+        world.on_conversation("ada", &talk(), hide).unwrap();
+        assert_eq!(unread(&world), 3);
+
+        let seq = Sequence(3);
+        let read = thread.map_or(ConversationAction::Read { seq }, |root| {
+            ConversationAction::ReadThread { root, seq }
+        });
+        world.on_conversation("ada", &talk(), read).unwrap();
+        assert_eq!(unread(&world), 2);
+    }
+}
+
+#[test]
+fn a_late_clearing_spares_later_messages_and_brings_none_back() {
+    for action in [ConversationAction::Clear, ConversationAction::Hide { clear: true }] {
+        let mut world = bob_wrote(3);
+        let action = Action::Conversation { conversation: talk(), action };
+        for known in [2, 1] {
+            let known_at = world.message(&talk(), known).at;
+            world.act(by("ada"), as_of(known_at, action.clone())).unwrap();
+            let view = world.view("ada", &talk());
+            assert_eq!((view.first_visible, view.unread, view.listed), (Sequence(3), 1, true));
+        }
+    }
 }
 
 #[test]

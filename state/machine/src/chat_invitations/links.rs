@@ -150,7 +150,7 @@ fn takes_right_of_reader(
     let is_news = tx.level >= Level::RELEASE_0_4 && !events.is_empty();
     match action {
         GroupAction::SetRules(_) | GroupAction::SetRole { role: Role::Member, .. } => {
-            !is_for_members()
+            (is_news || tx.level < Level::RELEASE_0_4) && !is_for_members()
         }
         GroupAction::ChangeRules(change) => is_news && change.invite.is_some() && !is_for_members(),
         GroupAction::Transfer { .. } => is_news && !is_for_members(),

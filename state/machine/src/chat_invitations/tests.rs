@@ -26,7 +26,7 @@ pub(crate) fn user(name: &str) -> UserId {
     name.parse().unwrap()
 }
 
-fn act(replica: &mut Replica, name: &str, action: im::Action) -> Reply {
+pub(crate) fn act(replica: &mut Replica, name: &str, action: im::Action) -> Reply {
     let actor = Actor::User { user: user(name), session: None, epoch: None };
     replica.apply::<Chat>(&im::Command { actor, action }).unwrap()
 }
@@ -225,6 +225,18 @@ fn the_link_of_a_private_channel_ends_when_a_member_is_removed_from_its_communit
     assert!(admits(&replica, "a"), "the pupil has never seen it");
     in_group(&mut replica, "town", remove("parent"));
     assert!(!admits(&replica, "a"));
+}
+
+#[test]
+fn a_repeated_demotion_spares_a_link_that_was_made_since() {
+    let set_role = |role| GroupAction::SetRole { user: user("pupil"), role };
+    let mut replica = school();
+    in_class(&mut replica, set_role(im::Role::Admin));
+    in_class(&mut replica, set_role(im::Role::Member));
+    set_link(&mut replica, "teacher", "a").unwrap();
+
+    in_class(&mut replica, set_role(im::Role::Member));
+    assert!(admits(&replica, "a"));
 }
 
 #[test]
