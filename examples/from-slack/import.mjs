@@ -26,10 +26,10 @@ const totals = new Map();
 const count = (what) => totals.set(what, (totals.get(what) ?? 0) + 1);
 
 /** Imports can be repeated, so a request is tried again while the node is busy or away. */
-async function post(path, body) {
+async function request(method, path, body) {
   const headers = { authorization: `Bearer ${STOA_TOKEN}`, "content-type": "application/json" };
   for (let attempt = 1; ; attempt += 1) {
-    const response = await fetch(`${STOA_URL}/v1${path}`, { method: "POST", headers, body: JSON.stringify(body) }).catch((error) => error);
+    const response = await fetch(`${STOA_URL}/v1${path}`, { method, headers, body: JSON.stringify(body) }).catch((error) => error);
     if (response.ok) return response.json();
 
     const mayPass = response instanceof Error || response.status === 429 || response.status >= 500;
@@ -44,9 +44,9 @@ async function post(path, body) {
 
 /** Sends rows, and returns their results. A dry run keeps nothing, so `context` repeats what they depend on. */
 async function send(path, list, rows, context = {}) {
-  if (isDryRun) return (await post("/import/dry-run", { ...context, [list]: rows }))[list];
+  if (isDryRun) return (await request("POST", "/import/dry-run", { ...context, [list]: rows }))[list];
 
-  const response = await post(`${path}/import`, { [list]: rows });
+  const response = await request("POST", `${path}/import`, { [list]: rows });
   return response.rows ?? response.accounts;
 }
 
@@ -97,10 +97,18 @@ function contextOf({ group, members }, users) {
   return { accounts, groups: group ? [group] : [] };
 }
 
+/** Whether an earlier run made the group that has this row's id. Only an import can give a group a date in the past. */
+async function isOurs({ id, kind, owner, createdAt }) {
+  const found = await request("GET", `/groups/${id}`);
+  // JSON leaves out the default kind.
+  return (found.kind ?? "GROUP_KIND_PRIVATE") === kind && (createdAt > 0 ? Number(found.createdAt) === createdAt : found.owner === owner);
+}
+
 /** Returns whether the group is there. */
 async function importGroup(conversation) {
   const { group, label, members } = conversation;
-  const [result] = await send("/groups", "groups", [group], contextOf(conversation, []));
+  let [result] = await send("/groups", "groups", [group], contextOf(conversation, []));
+  if (result.outcome === "exists" && !(await isOurs(group))) result = { outcome: "refused", message: `another group has the id ${group.id}` };
   report("groups", [result], () => label);
   if (result.outcome === "refused") return false;
 

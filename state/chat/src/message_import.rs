@@ -24,7 +24,7 @@ use proto::{
 
 use crate::{
     actor::{VerifiedActor, existing},
-    check, content, expiry,
+    check, content, expiry, group,
     guard::last_stored_by,
     idempotency::{self, CompletedRequest},
     import::{as_history, check_author, read_by_both},
@@ -35,8 +35,10 @@ use crate::{
     tx::Tx,
 };
 
-/// Most messages of one time, and places, among which a repeated message is looked for.
-const SEARCHED_MAX: usize = IMPORT_MAX;
+/// Most messages and places of one time. A repeated message is looked for among them all.
+pub(crate) const SAME_TIME_MAX: usize = 5_000;
+/// Most places of later times that are searched, or given an earlier time, for one row.
+const PLACES_MAX: usize = IMPORT_MAX;
 
 /// Brings rows into a conversation. Each succeeds or is refused by itself.
 pub(crate) fn import(
@@ -65,6 +67,9 @@ pub(crate) fn import(
 
     let mut head = head_of(tx, conversation)?;
     read_by_both(tx, conversation, &head, before);
+    if let Some(id) = conversation.group() {
+        group::on_history_imported(tx, id, before, head.head);
+    }
     // What came with its old time may be due before anything that was filed.
     expiry::reschedule_trim(tx, conversation, &mut head);
     tx.put(key::head(conversation), &head);
@@ -139,7 +144,16 @@ fn import_message(
     };
 
     let seq = place.as_ref().map_or_else(|| head.head.next(), |place| place.seq);
-    check_message(tx, conversation, old, seq)?;
+    check_message(tx, conversation, old)?;
+    let fits = match place {
+        Some(_) => is_in_order(tx, conversation, seq, at),
+        None => make_room(tx, conversation, seq, old.at),
+    };
+    if !fits {
+        return Err(Reject::OutOfOrder);
+    }
+    check_references(&old.options, seq)?;
+
     let thread = thread_of(tx, conversation, &head, old.options.thread, seq)?;
     let root = thread.as_ref().map(|thread| thread.root);
     let options = MessageOptions { thread: root, ..as_history(&old.options) };
@@ -165,21 +179,20 @@ fn import_message(
     Ok(ImportResult::Placed { seq, known: false })
 }
 
-/// Refuses a message that cannot stand at a sequence number.
+/// Refuses a message that cannot stand anywhere in a conversation.
 fn check_message(
     tx: &Tx<'_>,
     conversation: &ConversationId,
     old: &ImportedMessage,
-    seq: Sequence,
 ) -> Result<(), Reject> {
     check_author(tx, conversation, &old.sender)?;
     content::check(&old.content)?;
-    content::check_options(&old.options)?;
-    if !is_in_order(tx, conversation, seq, tx.past(old.at)) {
-        return Err(Reject::OutOfOrder);
-    }
+    content::check_options(&old.options)
+}
 
-    let mut named = [old.options.reply_to, old.options.thread].into_iter().flatten();
+/// A message names only those before it.
+fn check_references(options: &MessageOptions, seq: Sequence) -> Result<(), Reject> {
+    let mut named = [options.reply_to, options.thread].into_iter().flatten();
     match named.find(|other| *other == Sequence(0) || *other >= seq) {
         Some(seq) => Err(Reject::MessageNotFound { seq }),
         None => Ok(()),
@@ -188,6 +201,35 @@ fn check_message(
 
 fn is_in_order(tx: &Tx<'_>, conversation: &ConversationId, seq: Sequence, at: LogTime) -> bool {
     tx.read(&key::message(conversation, seq.previous())).is_none_or(|before| before.at <= at)
+}
+
+/// Whether a row can be appended as `seq`. If only places are later than it, they get its time: the
+/// time of a refused row may be wrong too, and must not keep the rows after it out.
+fn make_room(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    seq: Sequence,
+    row_time: LogTime,
+) -> bool {
+    let at = tx.past(row_time);
+    let read = |seq| tx.read(&key::message(conversation, Sequence(seq)));
+    let later = (1..seq.0).rev().map_while(read).take_while(|found| found.at > at);
+    let places: Vec<Message> = later.take_while(is_place).take(PLACES_MAX).collect();
+    let first = places.last().map_or(seq, |place| place.seq);
+    if !is_in_order(tx, conversation, first, at) {
+        return false;
+    }
+
+    // A row without a time is not looked for by it.
+    let far_back = seq.0.checked_sub(SAME_TIME_MAX as u64).filter(|_| row_time > LogTime(0));
+    if far_back.and_then(read).is_some_and(|found| found.at == at) {
+        return false;
+    }
+
+    for place in places {
+        tx.put(key::message(conversation, place.seq), &Message { at, ..place });
+    }
+    true
 }
 
 /// The thread that the message `seq` replies in. It is in none if retention has ended its thread.
@@ -281,7 +323,7 @@ fn keep_place(
         return Some(found.seq);
     }
     let seq = head.head.next();
-    if !is_in_order(tx, conversation, seq, at) {
+    if !make_room(tx, conversation, seq, at) {
         return None;
     }
     open_if_new(tx, conversation, at).ok()?;
@@ -339,12 +381,13 @@ impl Finder<'_> {
         if self.at.replace(at) != Some(at) {
             let just_before = LogTime(at.0.saturating_sub(1));
             let first = last_stored_by(tx, conversation, head, head.head, just_before).next();
-            self.candidates = (first.0..=head.head.0)
-                .take(SEARCHED_MAX)
-                .map_while(|seq| read(Sequence(seq)))
-                .take_while(|found| found.at == at || is_place(found))
-                .map(|found| (found.key, found.seq))
-                .collect();
+            let from = |first: u64| (first..=head.head.0).map(Sequence).map_while(read);
+            let candidate = |found: Message| (found.key, found.seq);
+
+            let of_time = from(first.0).take(SAME_TIME_MAX).take_while(|found| found.at == at);
+            self.candidates = of_time.map(candidate).collect();
+            let after = from(first.0 + self.candidates.len() as u64);
+            self.candidates.extend(after.take(PLACES_MAX).take_while(is_place).map(candidate));
         }
 
         let with_key = self.candidates.iter().filter(|(other, _)| *other == key);

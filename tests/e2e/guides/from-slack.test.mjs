@@ -42,8 +42,9 @@ const EXPORT = {
       thread_ts: ts(1),
       reactions: [{ name: "wave::skin-tone-3", users: ["U2", "W9"] }, { name: "ours", users: ["U1"] }],
     }),
-    ofBot(3, { text: "", attachments: [{ fallback: "Build passed" }] }),
+    ofBot(3, { text: "Build", attachments: [{ fallback: "passed" }, { from_url: "https://example.org", title: "a preview" }] }),
     said(4, "U3", "", { files: [{ name: "a.pdf", permalink: "https://example.org/f", url_private: "https://example.org/f?t=secret" }] }),
+    said(-9, "USLACKBOT", "This message was deleted.", { subtype: "tombstone" }),
     said(5, "U1", "its root is older than the export", { thread_ts: ts(-9) }),
   ],
   "général/2023-11-15.json": [...FILLER, said(900, "U1", "late", { subtype: "thread_broadcast", thread_ts: ts(1) })],
@@ -96,7 +97,7 @@ extended("a Slack export is tried, imported and imported again, and everything i
   assert.deepEqual(general.map((message) => [message.sender, words(message), message.options.thread]), [
     ["U1", "Hi @Bob B 👋, see #old", undefined],
     ["U2", "@here plan (https://example.org/a?b=1&c=:wave:), b@example.org `:wave:` &lt;", "1"],
-    ["B1", "Build passed", undefined],
+    ["B1", "Build\npassed", undefined],
     ["U3", "a.pdf (https://example.org/f)", undefined],
     ["U1", "its root is older than the export", undefined],
   ]);
@@ -105,6 +106,7 @@ extended("a Slack export is tried, imported and imported again, and everything i
 
   const { owner, members, about } = await get("/groups/C1");
   assert.deepEqual([owner, members, about], ["U1", 2, "Q & A"]);
+  assert.equal((await get("/groups/C2")).owner, "USLACKBOT");
   assert.equal((await get("/groups/G2")).name, "Ada, Bob B");
   assert.equal((await rest(node, "GET", "/groups/G1?as=U2", { token })).status, 404);
   assert.equal((await get("/profiles?users=B1")).profiles[0].name, "Builds");
@@ -117,4 +119,12 @@ extended("a Slack export is tried, imported and imported again, and everything i
   const [failed, refusals] = await run("--dry-run");
   assert.equal(failed, 1);
   assert.match(refusals, /^refused: plans at 2099-.*is in the future/m);
+
+  await ok(node, "POST", "/groups?as=U2", { token, body: { id: "G3", name: "Bob's", kind: "GROUP_KIND_PRIVATE" } });
+  await save(join(cwd, "export"), {
+    "groups.json": [{ id: "G3", name: "board", created: 1_690_000_000, creator: "U1", members: ["U1"] }],
+    "board/2023-11-14.json": [said(1, "U1", "not for Bob")],
+  });
+  for (const flags of [["--dry-run"], []]) assert.match((await run(...flags))[1], /^refused: board: another group has the id G3$/m);
+  assert.equal((await get("/groups/G3")).members, 1);
 });

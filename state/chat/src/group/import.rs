@@ -4,7 +4,7 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        ConversationId, Event, Group, Member, Message, Reject, Reply, Role, Sequence, UserId,
+        ConversationId, Event, Group, GroupId, Member, Reject, Reply, Role, Sequence, UserId,
         command::{NewMember, OldGroup},
         event::ImportResult,
         limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
@@ -15,7 +15,7 @@ use proto::{
 };
 
 use super::{GroupContext, create, join};
-use crate::{actor::VerifiedActor, check, key, tx::Tx};
+use crate::{actor::VerifiedActor, check, community::channels_of, key, tx::Tx};
 
 /// Makes a group as it was, unless there is one of that id.
 pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResult, Reject> {
@@ -35,20 +35,42 @@ pub(crate) fn import_group(tx: &mut Tx<'_>, old: &OldGroup) -> Result<ImportResu
     open.head.said_at = created_at;
     let failed = admit_first_members(tx, &mut open, old);
     open.save(tx);
+    if tx.level >= Level::RELEASE_0_4 {
+        tx.put(key::imported_up_to(&old.group), &Sequence(0));
+    }
     Ok(if failed.is_empty() { ImportResult::Created } else { ImportResult::Without { failed } })
 }
 
-/// Whether a group was made by this row, and has got only imported messages since.
+/// Whether a group was made by this row, and has since got only imported messages and no channel,
+/// and has lost no member.
 fn is_unused_import(tx: &Tx<'_>, group: &Group, old: &OldGroup) -> bool {
     let is_same = group.key == old.new.key
         && group.owner.as_ref() == Some(&old.owner)
         && (old.created_at == LogTime(0) || old.created_at == group.created_at);
     let conversation = ConversationId::Group(old.group.clone());
     let last = tx.read(&key::head(&conversation)).map(|head| head.head).unwrap_or_default();
-    let is_imported = |message: Message| message.options.no_unread;
     is_same
-        && (last == Sequence(0)
-            || tx.read(&key::message(&conversation, last)).is_some_and(is_imported))
+        && tx.read(&key::imported_up_to(&old.group)) == Some(last)
+        && channels_of(tx, &old.group).is_empty()
+}
+
+/// Notes that the messages after `before`, up to `last`, are imported ones.
+pub(crate) fn on_history_imported(
+    tx: &mut Tx<'_>,
+    group: &GroupId,
+    before: Sequence,
+    last: Sequence,
+) {
+    if tx.read(&key::imported_up_to(group)) == Some(before) {
+        tx.put(key::imported_up_to(group), &last);
+    }
+}
+
+/// From now on, a repeated import of the group adds nobody.
+pub(super) fn close(tx: &mut Tx<'_>, group: &GroupId) {
+    if tx.level >= Level::RELEASE_0_4 && tx.has(&key::imported_up_to(group)) {
+        tx.remove(key::imported_up_to(group));
+    }
 }
 
 /// Adds the members that an earlier import of the group could not.

@@ -20,7 +20,7 @@ use proto::{
     time::LogTime,
 };
 
-use super::{GroupContext, Rank, channel, info};
+use super::{GroupContext, Rank, channel, import, info};
 use crate::{check, conversation, key, message, thread_cursor, tx::Tx};
 
 /// How many of those who were removed are named in the conversation.
@@ -52,6 +52,7 @@ pub(crate) fn emit_left(
     open.head.version += 1;
     open.head.at = tx.at;
     tx.emit(Event::Left { group: open.id.clone(), users, by });
+    import::close(tx, open.id);
     if open.head.members == 0 {
         info::end(tx, open);
     }

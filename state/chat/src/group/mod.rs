@@ -18,7 +18,10 @@ use proto::im::{
 };
 
 use self::policy::Policy;
-pub(crate) use self::{import::import_group, join::drop_request};
+pub(crate) use self::{
+    import::{import_group, on_history_imported},
+    join::drop_request,
+};
 use crate::{actor::VerifiedActor, key, tx::Tx};
 
 /// A group that was not dismissed, and the caller acting on it.

@@ -4,15 +4,15 @@ use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Action, Answer, Body, Content, ConversationId, Event, GroupKind, MessageOptions, QueryKind,
-        Reject, Reply, Sequence, Settings,
+        Action, Answer, Body, ClientKey, Content, ConversationId, Event, GroupKind, MessageOptions,
+        QueryKind, Reject, Reply, Sequence, Settings,
         command::{
-            AccountAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras, NewGroup,
-            OldGroup,
+            AccountAction, GroupAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras,
+            NewGroup, OldGroup,
         },
         event::ImportResult,
         group::GroupInfo,
-        limit::KEYS_KEPT,
+        limit::{IMPORT_MAX, KEYS_KEPT},
         message::{Edit, RemovalReason},
     },
     store::Batch,
@@ -22,6 +22,7 @@ use proto::{
 use super::make::{
     BACKEND, START, World, between, create, group, key, of_group, text, user, users,
 };
+use crate::message_import::SAME_TIME_MAX;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -50,9 +51,13 @@ fn reply(number: u8, sender: &str, root: u64) -> HistoryRow {
 }
 
 fn import_club(world: &mut World) -> ImportResult {
+    import_club_as(world, GroupKind::Public)
+}
+
+fn import_club_as(world: &mut World, kind: GroupKind) -> ImportResult {
     let new = NewGroup {
         key: key(0),
-        kind: GroupKind::Public,
+        kind,
         info: GroupInfo::default(),
         rules: None,
         members: users(["bob", "late"]),
@@ -239,4 +244,62 @@ fn a_repeated_group_gets_its_missing_members_until_it_is_used() {
             assert_eq!(texts(&world, "late", &talk), ["1"]);
         }
     }
+}
+
+#[test]
+fn a_repeated_group_does_not_bring_back_a_member_who_left_without_a_notice() {
+    let mut world = World::of(["ada", "bob"]);
+    import_club_as(&mut world, GroupKind::Community);
+    let remove = GroupAction::Remove { users: users(["bob"]), ban_until: None };
+    world.on_group("ada", "club", remove).unwrap();
+
+    assert_eq!(import_club_as(&mut world, GroupKind::Community), ImportResult::Exists);
+    assert_eq!(world.view("ada", &of_group("club")).head.members, 1);
+}
+
+#[test]
+fn a_message_that_looks_like_an_imported_one_is_use_of_a_group() {
+    let (mut world, talk) = club();
+    let quiet = MessageOptions { no_unread: true, ..MessageOptions::default() };
+    world.send_all("bob", &talk, text("new"), quiet).unwrap();
+    world.run(&create("late")).unwrap();
+
+    assert_eq!(import_club(&mut world), ImportResult::Exists);
+    assert_eq!(world.view("ada", &talk).head.members, 2);
+}
+
+#[test]
+fn a_refused_row_whose_time_is_too_late_keeps_no_later_row_out() {
+    let (mut world, talk) = club();
+    let late = HistoryRow::Unreadable { key: key(2), at: day(200) };
+    assert_eq!(import(&mut world, &talk, &[row(1, "ada"), late]), "+1 ?2");
+    assert_eq!(import(&mut world, &talk, &[row(3, "bot"), row(4, "ada")]), "?3 +4");
+
+    world.run(&create("bot")).unwrap();
+    let mended = [row(1, "ada"), row(2, "ada"), row(3, "bot"), row(4, "ada")];
+    assert_eq!(import(&mut world, &talk, &mended), "=1 +2 +3 =4");
+}
+
+#[test]
+fn all_messages_of_one_time_are_found_again_and_one_too_many_is_refused() {
+    let (mut world, talk) = club();
+    let of_one_time = |number: usize| {
+        let message = ImportedMessage {
+            sender: user("ada"),
+            key: ClientKey((number as u128).to_be_bytes()),
+            at: day(1),
+            content: text("same"),
+            options: MessageOptions::default(),
+        };
+        HistoryRow::Message(Box::new(message), MessageExtras::default())
+    };
+    let rows: Vec<HistoryRow> = (1..=SAME_TIME_MAX).map(of_one_time).collect();
+    for some in rows.chunks(IMPORT_MAX) {
+        import(&mut world, &talk, some);
+    }
+    outlive_keys(&mut world);
+
+    let again = [IMPORT_MAX + 1, SAME_TIME_MAX, SAME_TIME_MAX + 1].map(of_one_time);
+    assert_eq!(import(&mut world, &talk, &again), "=501 =5000 !");
+    assert_eq!(import(&mut world, &talk, &[row(2, "ada")]), "+5001");
 }
