@@ -72,7 +72,7 @@ impl Files {
     /// # Errors
     /// Some may be left.
     pub async fn erase_deleted(&self) -> std::io::Result<()> {
-        upkeep::sweep(&self.0).await?;
+        upkeep::erase_deleted(&self.0).await?;
         self.0.volume.erase_deleted().await
     }
 

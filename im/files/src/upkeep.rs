@@ -69,8 +69,26 @@ async fn sweep_when_needed(service: Arc<Service>, gap: Arc<Notify>) {
     }
 }
 
+/// Sweeps, and fails if that leaves the upload of a file that was deleted before.
+pub(crate) async fn erase_deleted(service: &Service) -> io::Result<()> {
+    let log = &service.context.log;
+    let folder = service.volume.uploads_folder();
+    let mut deleted: Vec<FileId> = stems_in(folder.clone()).await?;
+    log.linearizable().await.map_err(io::Error::other)?;
+    let deleted = log.read(move |rows| {
+        deleted.retain(|id| files::get(rows, *id).is_none());
+        deleted
+    });
+    let deleted = deleted.await.map_err(io::Error::other)?;
+
+    sweep(service).await?;
+    let left: Vec<FileId> = stems_in(folder.clone()).await?;
+    let Some(id) = left.iter().find(|id| deleted.contains(id)) else { return Ok(()) };
+    Err(io::Error::other(format!("the upload {id} is still in {}", folder.display())))
+}
+
 /// Acts on what was deleted, stored or moved while this node did not hear of it.
-pub(crate) async fn sweep(service: &Service) -> io::Result<()> {
+async fn sweep(service: &Service) -> io::Result<()> {
     let log = &service.context.log;
     let uploads: Vec<FileId> = stems_in(service.volume.uploads_folder()).await?;
     if !uploads.is_empty() {

@@ -1,8 +1,8 @@
 // An erasure on real nodes: it outlasts their deaths, and a restore does not undo it.
 
 import { strict as assert } from "node:assert";
-import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
 import { operatorToken } from "../../harness/call-history.mjs";
 import { backendToken, chatToken, enroll, newCmid, ok, rest, text } from "../../harness/chat.mjs";
@@ -73,6 +73,27 @@ extended("an erasure ends although the job's node is killed, and then the leader
   await leader.spawn();
   await inState(leader, "purged");
   for (const node of nodes) assert.deepEqual(await filesWithMark(node), []);
+});
+
+extended("a purge takes copies that the log has forgotten, and waits for an upload that cannot be removed", {}, async ({ later }) => {
+  const [node] = later(await machines(1, PURGE_AT_ONCE)).all;
+  await form([node]);
+  await write(node, 0);
+  const copy = (await filesWithMark(node)).find((path) => /stored\/\w\w\/\w{32}$/.test(path));
+  const folder = dirname(dirname(dirname(copy)));
+  // It counts as a part of that upload, but the upload's removal misses it.
+  const stuck = join(folder, "uploads", `${"b".repeat(32)}.stuck`);
+  for (const name of ["uploads", "orphans"]) await mkdir(join(folder, name), { recursive: true });
+  await writeFile(stuck, MARK);
+  await writeFile(join(folder, "orphans", "a".repeat(32)), MARK);
+
+  await ask(node, "DELETE", "/accounts/zoe?erase=true");
+  await until("the purge to fail", () => node.log.some((line) => line.includes("is still in")));
+  assert.equal((await ask(node, "GET", "/erasures/zoe")).state, "erased");
+  await rm(stuck);
+  await succeeds(["cluster", "compact", "--url", node.http]);
+  await inState(node, "purged");
+  assert.deepEqual(await filesWithMark(node), []);
 });
 
 extended("the restore of an older backup erases again whom the newest has as erased", {}, async ({ later }) => {

@@ -9,7 +9,10 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use state_machine::objects::{self, Object, ObjectId, Record};
+use state_machine::{
+    erasures,
+    objects::{self, Object, ObjectId, Record},
+};
 use storage_io::disk;
 use tokio::fs;
 
@@ -62,15 +65,21 @@ pub(super) async fn sweep(volume: &Volume) -> io::Result<()> {
 
 impl Volume {
     /// Returns when the folder and the bucket have no bytes of an object that was deleted before
-    /// the call.
+    /// the call. While an erasure waits for this node, the copies that the log does not know go
+    /// too: they may be the person's, deleted so long ago that their tombstones have expired.
     ///
     /// # Errors
     /// Some are left.
     pub async fn erase_deleted(&self) -> io::Result<()> {
+        let log = &self.node.log;
+        let node = log.node();
+        let owed = log.read(move |rows| erasures::purge_owed_since(rows, node));
+        let is_owed = owed.await.map_err(io::Error::other)?.is_some();
+
         let shards = (0..=u8::MAX).map(|shard| self.folder.shard(shard));
         for folder in shards.chain([self.folder.orphans(), self.folder.damaged()]) {
             let ids = without_row(self, folder).await?;
-            for (id, _) in ids.iter().filter(|(_, record)| *record == Record::Deleted) {
+            for (id, _) in ids.iter().filter(|(_, record)| is_owed || *record == Record::Deleted) {
                 if !self.stamp_folder().await? {
                     let cause = format!("{} is another cluster's", self.folder.root().display());
                     return Err(io::Error::other(cause));
