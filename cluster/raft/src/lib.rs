@@ -96,7 +96,10 @@ pub use self::{
     pending_proposals::{WRITE_BOUNDS_US, WriteLatency},
     raft::{Timing, machine::highest_used_id},
     report::FREE_BYTES_MIN,
-    restore::{BackupSummary, describe, read_rows, restore, restore_amended, restored_id, verify},
+    restore::{
+        BackupSummary, Restoring, describe, read_rows, restore, restore_amended, restored_id,
+        verify,
+    },
     skip::CommandName,
     start::start,
     status::Status,

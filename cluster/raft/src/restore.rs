@@ -65,7 +65,18 @@ pub fn restore(
     restore_amended(backup, dir, node, member, |_, _| Ok(Batch::new()))
 }
 
-/// As [`restore`], with changes that `amend` makes of the backup's rows and its log time.
+/// What [`restore_amended`] tells its caller, beside the backup's rows.
+#[derive(Clone, Copy, Debug)]
+pub struct Restoring {
+    /// The backup's feature level.
+    pub level: Level,
+    /// The backup's log time.
+    pub backed_up_at: LogTime,
+    /// The time of the restore.
+    pub now: LogTime,
+}
+
+/// As [`restore`], with changes that `amend` makes of the backup's rows.
 ///
 /// # Errors
 /// As [`restore`], or that of `amend`.
@@ -74,7 +85,7 @@ pub fn restore_amended(
     dir: &Path,
     node: NodeId,
     member: Member,
-    amend: impl FnOnce(&dyn View, LogTime) -> io::Result<Batch>,
+    amend: impl FnOnce(&dyn View, Restoring) -> io::Result<Batch>,
 ) -> Result<Option<ClusterIdentity>, StartError> {
     if dir.exists() && fs::read_dir(dir)?.next().is_some() {
         return Err(StartError::NotEmpty(dir.to_owned()));
@@ -94,7 +105,7 @@ fn restore_into(
     dir: &Path,
     node: NodeId,
     member: Member,
-    amend: impl FnOnce(&dyn View, LogTime) -> io::Result<Batch>,
+    amend: impl FnOnce(&dyn View, Restoring) -> io::Result<Batch>,
 ) -> Result<Option<ClusterIdentity>, StartError> {
     let id = u64::from(node.0);
     let mut magic = [0; 8];
@@ -113,12 +124,14 @@ fn restore_into(
         Membership::new(voters, nodes).map_err(|error| StartError::Bootstrap(error.to_string()))?;
     let membership = StoredMembership::new(header.last, membership);
     let header = Header { membership, ..header };
-    let mut batch = store.read(|rows| amend(rows, LogTime(header.at)))??;
+    let now = LogTime(clock::unix_ms());
+    let restoring = Restoring { level: needed, backed_up_at: LogTime(header.at), now };
+    let mut batch = store.read(|rows| amend(rows, restoring))??;
     machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
     machine::put_used(&mut batch, id);
     // Chat's sync cursors then carry this time, which nodes below the level could not read.
     if needed >= Level::STORE {
-        batch.put(RESTORED_AT_KEY.to_vec(), clock::unix_ms().to_be_bytes().to_vec());
+        batch.put(RESTORED_AT_KEY.to_vec(), now.0.to_be_bytes().to_vec());
     }
     store.commit(batch)?;
 

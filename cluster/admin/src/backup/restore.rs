@@ -12,7 +12,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
-use state_machine::{blobs::Place, erasures::erase_again, objects::Collection};
+use state_machine::{blobs::Place, callbacks, erasures::erase_again, objects::Collection};
 use storage_io::{Bucket, disk};
 use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
@@ -84,8 +84,10 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
     let rows_restored = tokio::task::spawn_blocking(move || {
-        cluster_raft::restore_amended(backup, &log, node, member, |rows, at| {
-            erase_again(rows, at, &erased).map_err(io::Error::other)
+        cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
+            // First, because an erasure causes events.
+            let batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
+            erase_again(rows, restoring.backed_up_at, &erased, batch).map_err(io::Error::other)
         })
     });
     rows_restored.await?.context("restoring")?;

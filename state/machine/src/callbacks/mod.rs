@@ -34,7 +34,7 @@ pub use self::{
     kind::Kind,
     queues::{
         Ack, BATCH_EVENTS_MAX, Backlog, Entry, Front, Payload, Waiting, backlog, front, oldest,
-        waiting,
+        skip_lost_numbers, waiting,
     },
     subscriptions::{
         Delivery, SUBSCRIPTIONS_MAX, Subscription, SubscriptionId, Subscriptions, Terms,

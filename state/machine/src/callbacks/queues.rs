@@ -7,13 +7,14 @@ use alloc::{string::String, vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Sequence},
-    store::View,
+    level::Level,
+    store::{Batch, View},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
 use super::{Callbacks, Event, Kind, Subscription, SubscriptionId};
-use crate::{Table, Transaction, key};
+use crate::{Table, Transaction, key, table::encode};
 
 /// Most entries of one request, and so of one acknowledgement.
 pub const BATCH_EVENTS_MAX: usize = 100;
@@ -28,6 +29,8 @@ const QUEUES: Table<Queue> = Table::of::<Callbacks>(2);
 const ENTRIES: Table<Entry> = Table::of::<Callbacks>(3);
 /// By subscription and number.
 const BY_AGE: Table<Waiting> = Table::of::<Callbacks>(4);
+/// What is added to the numbers of new entries, under the empty key. Only a restore writes it.
+const NUMBERS_FROM: Table<u64> = Table::of::<Callbacks>(5);
 
 /// What an event says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,7 +47,7 @@ pub struct Payload {
 /// An event that waits for one subscription.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Counts the subscription's events from 1.
+    /// Counts the subscription's events from 1, and jumps ahead after a restore.
     pub number: u64,
     /// Counts the queue's events from 1.
     pub position: u64,
@@ -135,6 +138,23 @@ pub fn front(rows: &dyn View, id: SubscriptionId, queue: &str, limit: usize) -> 
     Front { dropped: entries.first().map_or(0, |first| first.position - next), entries }
 }
 
+/// The change that keeps a cluster which is restored at `now` from giving out the numbers, and so
+/// the ids, of the events that came after its backup. Entries that wait keep theirs.
+#[must_use]
+pub fn skip_lost_numbers(rows: &dyn View, level: Level, now: LogTime) -> Batch {
+    let mut batch = Batch::new();
+    if level >= Level::RELEASE_0_4 {
+        // No cluster has an event in every microsecond. Numbers must not fall with a wrong clock.
+        let from = now.0.saturating_mul(1_000).max(numbers_from(rows));
+        batch.put(NUMBERS_FROM.prefix().to_vec(), encode(&from));
+    }
+    batch
+}
+
+fn numbers_from(rows: &dyn View) -> u64 {
+    NUMBERS_FROM.get(rows, &[]).unwrap_or(0)
+}
+
 /// Whether the oldest entry exceeds a limit of its subscription.
 pub(super) fn is_over_limit(rows: &dyn View, subscription: &Subscription, now: LogTime) -> bool {
     let Subscription { id, terms, .. } = subscription;
@@ -149,7 +169,7 @@ pub(super) fn push(tx: &mut Transaction<'_>, to: &Subscription, name: &str, payl
         drop_entries(tx, id, &mut backlog, &oldest);
     }
     backlog.waiting += 1;
-    let number = backlog.waiting + backlog.delivered + backlog.dropped;
+    let number = numbers_from(tx) + backlog.waiting + backlog.delivered + backlog.dropped;
     let queue = QUEUES.get(tx, &queue_key(id, name)).unwrap_or_default();
     let position = queue.last_position + 1;
     let entry = Entry { number, position, previous: queue.last_number, at, payload };
@@ -180,7 +200,7 @@ pub(super) fn acknowledge(tx: &mut Transaction<'_>, id: SubscriptionId, ack: &Ac
         backlog.delivered += 1;
     }
     if backlog.waiting == 0 {
-        backlog.floor = backlog.delivered + backlog.dropped;
+        backlog.floor = numbers_from(tx) + backlog.delivered + backlog.dropped;
     }
     QUEUES.put(tx, &key, &queue);
     BACKLOGS.put(tx, &prefix(id), &backlog);

@@ -17,7 +17,8 @@ use proto::{
 };
 
 use super::{
-    Ack, Callbacks, Command, Kind, SUBSCRIPTIONS_MAX, SubscriptionId, Terms, backlog, front, report,
+    Ack, Callbacks, Command, Kind, SUBSCRIPTIONS_MAX, SubscriptionId, Terms, backlog, front,
+    oldest, report, skip_lost_numbers,
 };
 use crate::{
     Domain as _, Machine, Transaction,
@@ -149,6 +150,25 @@ fn a_repeated_send_is_one_event_and_a_restored_replica_has_the_subscriptions() {
     }
     let entries = front(&replica.rows, id, "c:ada:bob", 10).entries;
     assert!(entries.len() == 1 && entries[0].payload.fields.contains(r#""context":"7""#));
+}
+
+#[test]
+fn after_a_restore_new_events_have_new_numbers_and_those_that_wait_keep_theirs() {
+    let mut replica = with_users();
+    let id = subscribe(&mut replica, terms("a", 10));
+    replica.apply::<Chat>(&message("bob", 1)).unwrap();
+    for (number, level, now) in [(2, Level::STORE, 5), (3, Level::MAX, 7), (4, Level::MAX, 6)] {
+        replica.rows.write(skip_lost_numbers(&replica.rows, level, LogTime(now)));
+        replica.apply::<Chat>(&message("bob", number)).unwrap();
+    }
+    let entries = front(&replica.rows, id, "c:ada:bob", 10).entries;
+    let numbers: Vec<_> = entries.iter().map(|entry| (entry.previous, entry.number)).collect();
+    assert_eq!(numbers, [(None, 1), (Some(1), 2), (Some(2), 7_003), (Some(7_003), 7_004)]);
+
+    let ack = Ack { queue: "c:ada:bob".into(), position: 4 };
+    replica.apply::<Callbacks>(&Command::Acknowledge(id, vec![ack])).unwrap();
+    replica.apply::<Chat>(&message("bob", 5)).unwrap();
+    assert_eq!(oldest(&replica.rows, id).map(|entry| entry.number), Some(7_005));
 }
 
 #[test]

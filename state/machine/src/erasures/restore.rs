@@ -14,16 +14,20 @@ use state_chat::ChatRows;
 use super::{Command, Erasures, Round};
 use crate::{Domain as _, State, Transaction};
 
-/// The changes that erase `people` in the rows of a backup, whose log time is `at`. An id that the
-/// backup does not know yet is kept from being given out.
+/// Adds to `batch` the changes that erase `people` in the rows of a backup, whose log time is `at`.
+/// An id that the backup does not know yet is kept from being given out.
 ///
 /// The rules are those of [`Level::RELEASE_0_4`], whatever the backup's level: the rows that they
 /// add are in tables which lower levels do not read.
 ///
 /// # Errors
 /// The rows are damaged.
-pub fn erase_again(rows: &dyn View, at: LogTime, people: &[UserId]) -> Result<Batch, NodeError> {
-    let mut batch = Batch::new();
+pub fn erase_again(
+    rows: &dyn View,
+    at: LogTime,
+    people: &[UserId],
+    mut batch: Batch,
+) -> Result<Batch, NodeError> {
     if people.is_empty() {
         return Ok(batch);
     }

@@ -465,7 +465,8 @@ fn a_person_is_purged_when_every_member_has_compacted_since() {
 fn a_restore_erases_again_and_keeps_an_id_that_the_backup_does_not_know() {
     let mut world = world_with_traces();
     let people = [user("yan"), user("zoe")];
-    let batch = erase_again(&world.replica.rows, world.replica.at, &people).unwrap();
+    let batch =
+        erase_again(&world.replica.rows, world.replica.at, &people, Default::default()).unwrap();
     world.replica.rows.write(batch);
     world.replica.machine = Machine::restore(&world.replica.rows).unwrap();
 
