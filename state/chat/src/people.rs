@@ -3,6 +3,7 @@
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
+use icu_normalizer::DecomposingNormalizerBorrowed;
 use proto::{
     im::{AccountState, Friend, Profile, UserId, limit::FRIENDS_MAX},
     store::{Direction, ScanControl, View, after_prefix},
@@ -129,9 +130,25 @@ impl PeopleSearch {
     }
 }
 
-/// A text without case and accents.
+/// A text without case and accents. Korean is taken apart into its letters, because a name is
+/// looked for while its last syllable is still being typed.
 fn plain(text: &str) -> String {
-    without_marks(&folded(text))
+    let is_korean = |letter| matches!(letter, '\u{3131}'..='\u{3163}' | '\u{ac00}'..='\u{d7a3}');
+    let plain = without_marks(&folded(text));
+    if !plain.contains(is_korean) {
+        return plain;
+    }
+
+    let nfkd = DecomposingNormalizerBorrowed::new_nfkd();
+    let mut apart = String::new();
+    for letter in plain.chars() {
+        if is_korean(letter) {
+            apart.extend(nfkd.normalize_iter(core::iter::once(letter)));
+        } else {
+            apart.push(letter);
+        }
+    }
+    apart
 }
 
 /// The words of a query, which may be written as `Lovelace, Ada` or `@ada`.
@@ -173,6 +190,8 @@ mod tests {
             ("احمد", "أحمد"),
             ("Lovelace, Ada", "Ada Lovelace"),
             ("@bob", "Bob"),
+            ("김처", "김철수"),
+            ("김ㅊ", "김철수"),
         ] {
             assert!(finds(query, name), "{query}");
             assert!(finds(name, name), "{name}");

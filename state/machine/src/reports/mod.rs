@@ -167,8 +167,17 @@ fn remove_messages(tx: &mut Transaction<'_>, id: u64, scope: Scope) -> Result<()
     };
     Erasures::apply(tx, removal)?;
 
-    let conversation = conversation.map(|conversation| conversation.to_string());
-    for other in rows::of_sender(tx, &report.accused, conversation.as_deref(), CLOSED_MAX) {
+    let name = conversation.map(|conversation| conversation.to_string());
+    let mut others = rows::of_sender(tx, &report.accused, name.as_deref(), CLOSED_MAX);
+    let group = conversation.and_then(|conversation| conversation.group());
+    for channel in group.map(|group| ChatRows(tx).channels(group)).unwrap_or_default() {
+        let name = im::ConversationId::Group(channel).to_string();
+        let room = CLOSED_MAX - others.len();
+        if room > 0 {
+            others.extend(rows::of_sender(tx, &report.accused, Some(&name), room));
+        }
+    }
+    for other in others {
         close(tx, other, OUTCOME);
     }
     close(tx, id, OUTCOME);

@@ -5,7 +5,9 @@ use alloc::{boxed::Box, format, string::String, vec::Vec};
 use proto::{
     error::ErrorCode,
     im::{
-        self, Actor, Body, Content, Sequence, command::MessageAction, limit::EDITS_MAX,
+        self, Actor, Body, Content, Sequence,
+        command::{GroupAction, MessageAction, NewChannel, NewGroup},
+        limit::EDITS_MAX,
         message::RemovalReason,
     },
     level::Level,
@@ -13,12 +15,12 @@ use proto::{
 use state_chat::ChatRows;
 
 use super::{
-    Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, UserComplaint,
+    Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, Scope, UserComplaint,
     earlier_forms, existing, page, waiting,
 };
 use crate::{
     chat::Chat,
-    chat_invitations::tests::{CLASS, school, send, user},
+    chat_invitations::tests::{CLASS, act, school, send, user},
     tests::Replica,
 };
 
@@ -191,4 +193,39 @@ fn a_user_reports_another_existing_one_and_only_once() {
         assert_eq!(replica.apply::<Reports>(&command).map_err(|error| error.code), outcome);
     }
     assert_eq!(waiting(&replica.rows), 1);
+}
+
+#[test]
+fn a_removal_in_a_community_closes_the_reports_in_its_channels_and_no_others() {
+    let mut replica = school();
+    let town = GroupAction::Create(Box::new(NewGroup {
+        key: im::ClientKey([2; 16]),
+        kind: im::GroupKind::Community,
+        info: im::group::GroupInfo::default(),
+        rules: None,
+        members: [user("pupil")].into(),
+    }));
+    let news = GroupAction::CreateChannel(Box::new(NewChannel {
+        key: im::ClientKey([3; 16]),
+        community: "town".parse().unwrap(),
+        info: im::group::GroupInfo::default(),
+        is_private: false,
+        members: [].into(),
+    }));
+    for (id, action) in [("town", town), ("news", news)] {
+        act(&mut replica, "teacher", im::Action::Group { group: id.parse().unwrap(), action });
+    }
+    for conversation in ["g:town", "g:news", CLASS] {
+        let complaint = Complaint {
+            reporter: user("pupil"),
+            conversation: conversation.parse().unwrap(),
+            seq: send(&mut replica, conversation, Content::Text { text: "Buy now".into() }),
+            reason: Reason::Spam,
+            comment: String::new(),
+        };
+        replica.apply::<Reports>(&Command::Report(complaint)).unwrap();
+    }
+
+    replica.apply::<Reports>(&Command::RemoveMessages { id: 1, scope: Scope::Group }).unwrap();
+    assert_eq!(page(&replica.rows, 0, 5).iter().map(|one| one.id).collect::<Vec<_>>(), [3]);
 }
