@@ -25,7 +25,7 @@ use crate::{
     recognition::{Hints, Recognition},
     summary,
     transcript::Transcript,
-    translation::Translator,
+    translation::{Translator, is_same_language},
 };
 
 /// The progress after recognition, if the language engine has work too.
@@ -161,7 +161,7 @@ impl Speech {
 
         let asked = targets.len();
         let is_new = matches!(work.words, Words::Spoken(_));
-        targets.retain(|target| *target != transcript.language);
+        targets.retain(|target| !is_same_language(&transcript.language, target));
         targets.retain(|target| !(is_new && chinese::is_repeated(&transcript.language, target)));
         let is_wanted = work.export.is_some() && targets.len() < asked;
         if is_new || is_wanted {

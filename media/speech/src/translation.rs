@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use media_model::{Fault, step::GlossaryEntry};
+use media_model::{Fault, language::shortest_tag, step::GlossaryEntry};
 use serde_json::{Map, Value, json};
 
 use crate::{
@@ -46,11 +46,12 @@ impl<M: LanguageModel> Translator<'_, M> {
         is_bilingual: bool,
         report: impl Fn(f64),
     ) -> Result<Transcript, Fault> {
+        let from = shortest_tag(&original.language);
         let texts: Vec<_> = original.cues.iter().map(|cue| text::one_line(&cue.text)).collect();
         let (mut due, mut translated) = (batches(&texts, self.text_bytes / 3), Vec::new());
         due.reverse();
         while let Some(batch) = due.pop() {
-            match self.batch(&texts, &batch, &original.language).await? {
+            match self.batch(&texts, &batch, &from).await? {
                 Some(answers) => translated.extend(answers),
                 None if batch.len() > 1 => {
                     let middle = batch.start.midpoint(batch.end);
@@ -62,8 +63,9 @@ impl<M: LanguageModel> Translator<'_, M> {
             }
             report(translated.len() as f64 / texts.len() as f64);
         }
-        let (target, source) = (self.target, language::primary(&original.language));
-        let is_foreign = ![language::UNDETERMINED, language::primary(target)].contains(&source);
+        let (target, source) = (self.target, language::primary(&from));
+        let into = shortest_tag(target);
+        let is_foreign = ![language::UNDETERMINED, language::primary(&into)].contains(&source);
         if is_foreign && is_repetition(&texts, &translated) {
             return Err(chat::unusable(format_args!(
                 "translation into {target}, but the original"
@@ -147,6 +149,11 @@ impl<M: LanguageModel> Translator<'_, M> {
     }
 }
 
+/// Whether subtitles in the language `source` need no translation into `target`.
+pub(crate) fn is_same_language(source: &str, target: &str) -> bool {
+    shortest_tag(source) == shortest_tag(target)
+}
+
 /// They are in order also when they are sorted as texts.
 fn keys() -> impl Iterator<Item = String> {
     (1..=BATCH_CUES_MAX).map(|number| format!("{number:02}"))
@@ -193,7 +200,9 @@ mod tests {
     use media_model::{Fault, unit::Seconds};
     use serde_json::{Map, Value, json};
 
-    use super::{Cue, LanguageModel, Question, Transcript, Translator, batches, read};
+    use super::{
+        Cue, LanguageModel, Question, Transcript, Translator, batches, is_same_language, read,
+    };
     use crate::chat::tests::Scripted;
 
     fn material(question: &Question) -> Value {
@@ -210,7 +219,7 @@ mod tests {
     async fn translate(model: &impl LanguageModel, both: bool) -> Result<Transcript, Fault> {
         let cue = |at: u32| Cue { time: at * 1_000..at * 1_000 + 900, text: format!("cue\n{at}") };
         let cues = (0..70).map(cue).collect();
-        let original = Transcript { cues, language: "en-GB".into(), duration: Seconds(70.0) };
+        let original = Transcript { cues, language: "eng-GB".into(), duration: Seconds(70.0) };
         let translator =
             Translator { model, text_bytes: 12_000, target: "de", vocabulary: &[], glossary: &[] };
         translator.translate(&original, both, |_| {}).await
@@ -225,6 +234,7 @@ mod tests {
         let asked = model.asked();
         let second = material(&asked[1]);
         assert_eq!(asked.len(), 3);
+        assert!(asked[0].instruction.contains("from English (en-GB)"));
         assert_eq!(second["before"], json!(["cue 27", "cue 28", "cue 29"]));
         assert_eq!([&second["cues"]["01"], &second["after"][0]], ["cue 30", "cue 60"]);
     }
@@ -270,6 +280,12 @@ mod tests {
         ] {
             assert_eq!(read(&wrong, &originals), None, "{wrong}");
         }
+    }
+
+    #[test]
+    fn two_codes_of_a_language_need_no_translation_but_two_regions_do() {
+        assert!(is_same_language("eng", "en") && is_same_language("de", "ger"));
+        assert!(!is_same_language("eng", "en-GB") && !is_same_language("eng", "de"));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::{
 pub const CHAPTERS_MAX: usize = 1_000;
 /// What people put between two times, or between a time and its title.
 const SEPARATORS: [char; 4] = ['-', '–', '—', '|'];
-/// People round the end of the last chapter up, by at most so many milliseconds.
+/// People round the end of a chapter up, by at most so many milliseconds.
 const ROUNDING_MS_MAX: u64 = 1_000;
 
 /// Chapters from a file in any [`SubtitleFormat`], or from a list with lines such as `1:30 Title`.
@@ -80,7 +80,8 @@ fn without_tags(text: &str) -> String {
 }
 
 fn read_list(text: &str, duration_ms: Option<u64>) -> Result<Vec<Cue>, SubtitleError> {
-    let mut cues: Vec<Cue> = Vec::new();
+    // Each lasts until the next, and has the rest of its line.
+    let mut lines: Vec<(Range<u64>, &str)> = Vec::new();
     for (line, text) in (1..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         let wrong = |cause| SubtitleError::Syntax { line, cause };
         let (start_ms, rest) = leading_time(text.trim().trim_start_matches('-'))
@@ -91,21 +92,32 @@ fn read_list(text: &str, duration_ms: Option<u64>) -> Result<Vec<Cue>, SubtitleE
             return Err(wrong("the chapter begins after the video's end"));
         }
 
-        if let Some(previous) = cues.last_mut() {
-            if previous.start_ms >= start_ms {
+        if let Some((previous, _)) = lines.last_mut() {
+            if previous.start >= start_ms {
                 return Err(wrong("the chapter must begin after the one before it"));
             }
-            previous.end_ms = previous.end_ms.min(start_ms);
+            previous.end = start_ms;
         }
-
-        // A time that cannot be the chapter's end begins its title.
-        let second = rest.trim_start().strip_prefix(SEPARATORS).map(str::trim_start);
-        let is_end = |ms: u64| ms > start_ms && ms <= end_ms.saturating_add(ROUNDING_MS_MAX);
-        let second = second.and_then(leading_time).filter(|(ms, _)| is_end(*ms));
-        let (own_end_ms, rest) = second.unwrap_or((end_ms, rest));
-        cues.push(chapter(start_ms..own_end_ms.min(end_ms), &markup::escape(title(rest))));
+        lines.push((start_ms..end_ms, rest));
     }
-    Ok(cues)
+
+    let cue = |(time, rest): (Range<u64>, &str)| {
+        let (end_ms, rest) = own_end(&time, rest).unwrap_or((time.end, rest));
+        chapter(time.start..end_ms, &markup::escape(title(rest)))
+    };
+    Ok(lines.into_iter().map(cue).collect())
+}
+
+/// The end that a line names after its start, and what follows it. A time outside the chapter's
+/// `span` begins its title instead, and so does a score such as 2:1.
+fn own_end<'a>(span: &Range<u64>, rest: &'a str) -> Option<(u64, &'a str)> {
+    let text = rest.trim_start().strip_prefix(SEPARATORS)?.trim_start();
+    let (end_ms, rest) = leading_time(text)?;
+
+    let mut fields = text.strip_suffix(rest)?.split(':').skip(1);
+    let is_score = fields.any(|it| it.bytes().take_while(u8::is_ascii_digit).count() == 1);
+    let is_within = end_ms > span.start && end_ms <= span.end.saturating_add(ROUNDING_MS_MAX);
+    (is_within && !is_score).then_some((end_ms.min(span.end), rest))
 }
 
 /// The time that begins a text, perhaps in brackets, and what follows it.
@@ -121,11 +133,20 @@ fn leading_time(text: &str) -> Option<(u64, &str)> {
     Some((milliseconds(time).filter(|_| is_apart)?, rest))
 }
 
-/// What follows a time, without the separator. A dash that begins a word belongs to the title.
+/// What follows a time, without the separator. The dashes of `--force` and `-1` are the title's.
 fn title(rest: &str) -> &str {
-    let rest = rest.trim_start_matches(SEPARATORS).trim_start();
-    let after = rest.trim_start_matches(SEPARATORS);
-    if after.chars().next().is_none_or(char::is_whitespace) { after } else { rest }
+    let text = rest.trim_start_matches(SEPARATORS).trim_start();
+    let after = text.trim_start_matches(SEPARATORS);
+    if after.chars().next().is_none_or(char::is_whitespace) {
+        return after;
+    }
+    if rest.starts_with(SEPARATORS) {
+        return text;
+    }
+
+    let is_title = |it: &&str| !it.starts_with(SEPARATORS) && !it.starts_with(char::is_numeric);
+    let after_dash = text.strip_prefix(SEPARATORS).filter(is_title);
+    text.strip_prefix('|').or(after_dash).unwrap_or(text)
 }
 
 #[cfg(test)]
@@ -152,6 +173,12 @@ mod tests {
         for (line, end, title) in [
             ("0:10 --force", "01:40", "--force"),
             ("0:10 - -1 as index", "01:40", "-1 as index"),
+            ("0:10 -1 as index", "01:40", "-1 as index"),
+            ("0:10 - -v is loud", "01:40", "-v is loud"),
+            ("0:10- -v is loud", "01:40", "-v is loud"),
+            ("0:10 -Intro", "01:40", "Intro"),
+            ("0:10 |1 more", "01:40", "1 more"),
+            ("0:10 - 1:1 at half time", "01:40", "1:1 at half time"),
             ("[0:10]: One", "01:40", "One"),
             ("0:10- One", "01:40", "One"),
             ("0:10 - 1:30 Intro", "01:30", "Intro"),
@@ -162,7 +189,8 @@ mod tests {
         ] {
             assert_eq!(read(line), format!("WEBVTT\n\n00:00:10.000 --> 00:{end}.000\n{title}\n"));
         }
-        assert!(read("0:00 - 1:30 One\n1:00 Two").contains("00:00:00.000 --> 00:01:00.000\nOne"));
+        assert!(read("0:00 - 1:01 One\n1:00 Two").contains("--> 00:01:00.000\nOne"));
+        assert!(read("0:00 - 1:30 One\n1:00 Two").contains("--> 00:01:00.000\n1:30 One"));
     }
 
     #[test]

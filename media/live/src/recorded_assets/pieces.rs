@@ -202,7 +202,9 @@ impl Piece {
 fn placing(asset: &str, files: &[StoredFile], new: Piece) -> Vec<Change> {
     let is_piece = |stored: &StoredFile| stored.file.role == FileRole::Original;
     let (stale, kept): (Vec<_>, Vec<_>) = files.iter().partition(|stored| {
-        new.replaces(stored) || (!is_piece(stored) && rules::is_provisional(asset, &stored.file))
+        new.replaces(stored)
+            || (!is_piece(stored) && rules::is_provisional(asset, &stored.file))
+            || rules::would_hide_sequel(&stored.file)
     });
     let removal = |id: &str| Change::RemoveFile { asset: asset.into(), file: id.into() };
     let mut changes: Vec<Change> = stale.iter().map(|stored| removal(&stored.file.id)).collect();

@@ -2,7 +2,7 @@
 
 use media_api::id;
 use media_model::{
-    asset::{AssetFile, AssetSource},
+    asset::{AssetFile, AssetSource, FileRole},
     unit::{Seconds, Timestamp},
 };
 use proto::{id::NodeId, recorded_file::RecordingSource};
@@ -82,9 +82,25 @@ pub(crate) fn is_provisional(asset: &str, file: &AssetFile) -> bool {
     file.id == provisional_id(asset, file)
 }
 
+/// Whether viewers would get a file in place of the whole recording, though that goes on after it.
+pub(crate) fn would_hide_sequel(file: &AssetFile) -> bool {
+    matches!(file.role, FileRole::Rendition | FileRole::Sprite | FileRole::SpriteIndex)
+        && !file.has_own_timeline()
+}
+
 #[cfg(test)]
 mod tests {
+    use media_model::timeline::Timeline;
+
     use super::*;
+
+    #[test]
+    fn renditions_go_when_a_recording_goes_on_but_excerpts_and_subtitles_stay() {
+        let file = |role, timeline| AssetFile { role, timeline, ..AssetFile::default() };
+        assert!(would_hide_sequel(&file(FileRole::Rendition, None)));
+        assert!(!would_hide_sequel(&file(FileRole::Rendition, Some(Timeline::Own))));
+        assert!(!would_hide_sequel(&file(FileRole::Subtitles, None)));
+    }
 
     #[test]
     fn only_the_last_node_closes_a_recording_and_only_when_nothing_can_follow() {

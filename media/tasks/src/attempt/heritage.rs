@@ -13,6 +13,7 @@ use media_model::{
     location::MediaInput,
     step::Step,
     timeline::Timeline,
+    track::TrackOrigin,
     unit::Seconds,
 };
 use media_sandbox::Workspace;
@@ -173,6 +174,9 @@ impl Heritage {
                 let givers = sources.iter().filter(|(input, ..)| inputs.contains(*input));
                 let givers: Vec<_> = givers.map(|(.., stored)| &stored.file).collect();
                 let Some(file) = describe(&givers, &asset, &mut pins) else { continue };
+                if let Some(heir) = heirs.iter().find(|heir| heir.asset == asset) {
+                    results.made.warnings.extend(hiding_transcript(&file, heir, &inputs));
+                }
                 let path = workspace.path(format!("inherited{files_left}"));
                 files_left -= 1;
                 tokio::fs::write(&path, webvtt).await?;
@@ -333,6 +337,28 @@ fn describe(
     Some(AssetFile { origin: Some(best.track_origin()), pinned, ..best.clone() })
 }
 
+/// The warning for inherited subtitles that would go before a transcript, although the `inputs`
+/// that gave their cues are less than half of the `heir`.
+fn hiding_transcript(
+    file: &AssetFile,
+    heir: &Heir,
+    inputs: &BTreeSet<Option<MediaInput>>,
+) -> Option<String> {
+    let seconds = |is_giver: bool| -> f64 {
+        let stretches = heir.stretches.iter().filter(|(it, _)| inputs.contains(it) == is_giver);
+        stretches.filter_map(|(_, cut)| *cut).map(|cut| cut.seconds).sum()
+    };
+    let goes_before = file.pinned || file.track_origin() != TrackOrigin::Machine;
+
+    (file.role == FileRole::Subtitles && goes_before && seconds(true) < seconds(false)).then(|| {
+        format!(
+            "the subtitles in {} cover less than half of the result, but go before a transcript \
+             of it; delete them, or pin the transcript",
+            file.track_language()
+        )
+    })
+}
+
 /// A track's WebVTT for each heir in which it has something to show. `None`: its times are unknown.
 async fn cut(
     attempt: &Attempt,
@@ -394,10 +420,9 @@ fn joined(
 
 #[cfg(test)]
 mod tests {
-    use media_model::track::TrackOrigin;
-
     use super::{
-        AssetFile, BTreeMap, BTreeSet, CueList, Cut, FileRole, Heir, MediaInput, describe, joined,
+        AssetFile, BTreeMap, BTreeSet, CueList, Cut, FileRole, Heir, MediaInput, TrackOrigin,
+        describe, hiding_transcript, joined,
     };
 
     fn track(origin: TrackOrigin, pinned: bool) -> AssetFile {
@@ -424,6 +449,20 @@ mod tests {
         let given = [(&subtitles, "a"), (&subtitles, "a"), (&chapters, "a"), (&subtitles, "b")];
         let pinned = given.map(|(file, heir)| describe(&[file], heir, &mut pins).unwrap().pinned);
         assert_eq!(pinned, [true, false, true, true]);
+    }
+
+    #[test]
+    fn a_persons_subtitles_for_the_lesser_part_of_an_edit_have_a_warning() {
+        let ident = Some(MediaInput::Asset("AS_2".into()));
+        let lasting = |seconds| Some(Cut { start: 0.0, seconds });
+        let stretches = vec![(ident.clone(), lasting(2.0)), (None, lasting(8.0))];
+        let heir = Heir { asset: "AS_1".into(), stretches, audio_tracks: 0 };
+        let warns = |origin, giver| {
+            hiding_transcript(&track(origin, false), &heir, &BTreeSet::from([giver])).is_some()
+        };
+
+        assert!(warns(TrackOrigin::Person, ident.clone()));
+        assert!(!warns(TrackOrigin::Machine, ident) && !warns(TrackOrigin::Person, None));
     }
 
     #[test]

@@ -173,6 +173,30 @@ impl Results {
         }
     }
 
+    /// Notes what an input that was taken for the whole lacks of its asset, as that is by now.
+    fn note_shortfall(
+        &mut self,
+        record: &AssetRecord,
+        step: &Step,
+        (input, info): (&Input, &MediaInfo),
+    ) {
+        let asset = &record.asset;
+        let is_recording = matches!(asset.source, AssetSource::Live | AssetSource::Call);
+        let stored = input.file_id.as_ref().and_then(|id| record.file(id));
+        let timeline = stored.map(|stored| record.timeline_of(stored));
+
+        let warning = if is_recording && tracks::is_outgrown(info, timeline, asset.info.as_ref()) {
+            tracks::set_apart(added_files(&mut self.effects, &asset.id))
+        } else if is_recording && asset.state == AssetState::Uploading {
+            let sequel = "the new files lack the rest, and renditions and sprites are deleted";
+            Some(format!("the recording is not complete yet; if it goes on, {sequel}"))
+        } else {
+            let whole = asset.info.as_ref().filter(|_| matches!(step, Step::Adaptive(_)));
+            whole.and_then(|whole| tracks::lacking_stream(whole, info))
+        };
+        self.made.warnings.extend(warning);
+    }
+
     /// Lets an asset that holds `whole` play the transcode among its new files.
     fn play(&mut self, asset: &str, input: &Input, whole: &MediaInfo) -> Result<(), Fault> {
         self.replacing = Some(asset.to_owned());
@@ -348,6 +372,12 @@ pub(super) async fn made(
             let is_whole = transcode.keeps_times(info.duration);
             file.timeline = Some(if is_whole { input.timeline } else { Timeline::Own });
         }
+    }
+    if input.is_named_file
+        && input.timeline == Timeline::Asset
+        && let Ok(record) = attempt.tasks.parts.library.record(&asset).await
+    {
+        results.note_shortfall(&record, &step.step, (input, info));
     }
     if matches!(&step.step, Step::Transcode(transcode) if transcode.play) {
         // The input may be a file that shows only a part of the asset.

@@ -3,8 +3,9 @@
 use media_library::superseded_files;
 use media_model::{
     asset::{AssetFile, FileRole},
+    info::MediaInfo,
     step::Step,
-    timeline::Timeline,
+    timeline::{DURATION_ERROR_S_MAX, Timeline},
     track::{self, TrackMethod, TrackOrigin},
 };
 
@@ -36,14 +37,52 @@ pub(super) fn set_apart<'a>(new: impl Iterator<Item = &'a mut AssetFile>) -> Opt
         .then(|| format!("the new files are stored, but the asset does not play them: {cause}"))
 }
 
+/// Whether a recording has gone on since a step began to read its `input`. `timeline` is that
+/// file's by now, unless it is gone. `whole` is what the recording holds, once it is ready.
+pub(super) fn is_outgrown(
+    input: &MediaInfo,
+    timeline: Option<Timeline>,
+    whole: Option<&MediaInfo>,
+) -> bool {
+    // An original is also gone when it has only been converted.
+    timeline != Some(Timeline::Asset)
+        && whole.is_none_or(|whole| whole.duration.0 - input.duration.0 > DURATION_ERROR_S_MAX)
+}
+
+/// The warning for renditions whose `input` lacks the video or audio of an asset that holds
+/// `whole`.
+pub(super) fn lacking_stream(whole: &MediaInfo, input: &MediaInfo) -> Option<String> {
+    let lost = if input.video.is_empty() && !whole.video.is_empty() {
+        "video"
+    } else if input.audio.is_empty() && !whole.audio.is_empty() {
+        "audio"
+    } else {
+        return None;
+    };
+    Some(format!(
+        "the new renditions take the place of the asset's in HLS and DASH, but their input lacks \
+         its {lost}; adaptive on the asset itself brings that back"
+    ))
+}
+
+/// Whether a `new` translation has the language of a machine's `old` transcript.
+fn covers_transcript(new: &AssetFile, old: &AssetFile) -> bool {
+    new.is_translation()
+        && old.role == FileRole::Subtitles
+        && old.track_origin() == TrackOrigin::Machine
+        && !old.is_translation()
+        && !old.empty
+        && old.compared_language() == new.compared_language()
+}
+
 /// Whether the asset's other files bear on a new one.
 pub(super) fn has_rivals(file: &AssetFile) -> bool {
     file.is_track() || replaces(file, file)
 }
 
 /// An asset has one set of renditions, one of sprites, and one summary in each language. A machine
-/// replaces only a machine's tracks, and none that is pinned. What is made of an excerpt meets only
-/// what was made of the same.
+/// replaces only a machine's tracks, and none that is pinned; a translation replaces no transcript.
+/// What is made of an excerpt meets only what was made of the same.
 fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
     let is_of_machines = [new, old].iter().all(|it| it.track_origin() == TrackOrigin::Machine);
     let has_same_times = old.has_own_timeline() == new.has_own_timeline()
@@ -66,6 +105,7 @@ fn replaces(new: &AssetFile, old: &AssetFile) -> bool {
             FileRole::Subtitles | FileRole::Chapters => {
                 is_of_machines
                     && !old.pinned
+                    && !covers_transcript(new, old)
                     && (has_same_language || is_same_transcript || is_same_division)
             }
             FileRole::Report => has_same_language,
@@ -134,6 +174,16 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
         warnings.push(format!("the {subject} are stored, but viewers keep those that {reason}"));
     }
 
+    for file in new.iter().filter(|file| offered.iter().any(|it| it.id == file.id)) {
+        if kept.iter().any(|old| old.can_be_offered() && covers_transcript(file, old)) {
+            warnings.push(format!(
+                "viewers get the translation into {} in place of the transcript, which is kept; \
+                 pin that to offer it again",
+                file.track_language()
+            ));
+        }
+    }
+
     let is_gone = |old: &&&AssetFile| {
         new.iter().all(|new| new.compared_language() != old.compared_language())
     };
@@ -152,9 +202,14 @@ pub(super) fn warnings(old: &[&AssetFile], new: &[&AssetFile]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use media_model::{
+        info::{AudioStream, VideoStream},
+        unit::Seconds,
+    };
+
     use super::{
-        AssetFile, FileRole, TrackMethod, TrackOrigin, replaced, replaces, set_apart,
-        unpin_outdated, warnings,
+        AssetFile, FileRole, MediaInfo, Timeline, TrackMethod, TrackOrigin, is_outgrown,
+        lacking_stream, replaced, replaces, set_apart, unpin_outdated, warnings,
     };
 
     fn transcript(task: &str, language: &str) -> AssetFile {
@@ -257,6 +312,43 @@ mod tests {
             warnings(&[&wrong, &german], &[&new]),
             ["the transcript in cy is replaced, but earlier translations stay"]
         );
+    }
+
+    #[test]
+    fn a_translation_keeps_the_transcript_of_its_language_and_warns() {
+        let translation =
+            |task| AssetFile { method: Some(TrackMethod::Translation), ..transcript(task, "en") };
+        let spoken = transcript("first", "en");
+        let earlier = translation("second");
+        let new = translation("third");
+
+        assert_eq!(replaced(&[&spoken, &earlier], &[&new]), [&earlier]);
+        assert!(warnings(&[&spoken], &[&new]).concat().contains("in place of the transcript"));
+        assert!(warnings(&[&earlier], &[&new]).is_empty() && replaces(&spoken, &earlier));
+    }
+
+    #[test]
+    fn renditions_of_an_input_without_the_assets_video_or_audio_have_a_warning() {
+        let mute = MediaInfo { video: vec![VideoStream::default()], ..MediaInfo::default() };
+        let podcast = MediaInfo { audio: vec![AudioStream::default()], ..MediaInfo::default() };
+        let film = MediaInfo { audio: podcast.audio.clone(), ..mute.clone() };
+
+        assert!(lacking_stream(&film, &podcast).unwrap().contains("lacks its video"));
+        assert!(lacking_stream(&film, &mute).unwrap().contains("lacks its audio"));
+        for info in [&mute, &podcast, &film] {
+            assert_eq!(lacking_stream(info, info), None);
+        }
+    }
+
+    #[test]
+    fn an_input_is_outgrown_if_its_recording_went_on_during_the_step() {
+        let lasting = |seconds| MediaInfo { duration: Seconds(seconds), ..MediaInfo::default() };
+        let input = lasting(6.0);
+
+        assert!(is_outgrown(&input, None, None) && is_outgrown(&input, Some(Timeline::Own), None));
+        assert!(is_outgrown(&input, None, Some(&lasting(12.0))));
+        assert!(!is_outgrown(&input, None, Some(&lasting(6.1))));
+        assert!(!is_outgrown(&input, Some(Timeline::Asset), None));
     }
 
     #[test]
