@@ -218,6 +218,7 @@ impl ChatCore {
                     // Pushes were missed, and revisions do not name a thread whose root is out of
                     // sight.
                     self.threads.clear();
+                    self.recheck_files();
                 }
             }
             Some(Incoming::Response { rid, body }) => self.on_response(rid, body),

@@ -45,6 +45,8 @@ pub(crate) enum Lane {
     Replies(ThreadId),
     /// The unread counts of a conversation's threads.
     Threads(String),
+    /// The search for a conversation's first new message.
+    FirstNew(String),
     Send(String),
     /// Only paused: the wait for the push of a message that was sent.
     Echo(Cmid),
@@ -66,7 +68,9 @@ impl Lane {
     /// The conversation whose messages or threads it fetches.
     pub(crate) const fn history_of(&self) -> Option<&String> {
         match self {
-            Self::History(id) | Self::Revisions(id) | Self::Threads(id) => Some(id),
+            Self::History(id) | Self::Revisions(id) | Self::Threads(id) | Self::FirstNew(id) => {
+                Some(id)
+            }
             Self::Replies(thread) => Some(&thread.conversation),
             _ => None,
         }
@@ -95,6 +99,7 @@ pub(crate) enum Purpose {
         conversation: String,
         known_revision: u64,
     },
+    FirstNew(String),
     Send(Cmid),
     Change(Cmid),
     Read(pb::Read),
@@ -315,6 +320,7 @@ impl ChatCore {
             Purpose::ThreadList { conversation, known_revision } => {
                 self.on_thread_list(&conversation, known_revision, result);
             }
+            Purpose::FirstNew(conversation) => self.on_first_new(&conversation, result),
             Purpose::Send(cmid) => self.on_sent(cmid, result),
             Purpose::Change(key) => self.on_change_answered(key, result),
             Purpose::Read(read) => self.on_read(&read, result),

@@ -77,6 +77,25 @@ impl Outbox {
         self.records.values().find(|record| record.cmid == cmid)
     }
 
+    /// The waiting messages that would undo a request if they reached the server after it.
+    pub(crate) fn undoing(&self, request: &Request) -> Vec<Vec<u8>> {
+        let (conversation, root) = match request {
+            Request::ConversationHide(hide) => (&hide.conversation, None),
+            Request::ThreadFollow(follow) if follow.unfollow => {
+                (&follow.conversation, Some(follow.root))
+            }
+            _ => return Vec::new(),
+        };
+
+        let waiting = self.of(conversation).filter(|record| record.outcome.is_none());
+        let undoing = waiting.filter(|record| root.is_none() || record.options.thread == root);
+        undoing.map(|record| record.cmid.clone()).collect()
+    }
+
+    pub(crate) fn is_waiting(&self, cmid: &[u8]) -> bool {
+        self.find(cmid).is_some_and(|record| record.outcome.is_none())
+    }
+
     fn of<'a>(&'a self, conversation: &'a str) -> impl Iterator<Item = &'a OutgoingRecord> {
         self.records.values().filter(move |record| record.conversation == conversation)
     }
@@ -281,7 +300,19 @@ impl ChatCore {
     pub(crate) fn requeue_lost(&mut self, conversation: &str) {
         for mut record in self.stored_in(conversation) {
             record.outcome = None;
+            record.content.take_if(|_| record.upload.is_some());
             self.save_outgoing(record);
+        }
+    }
+
+    /// The server takes a message whose file it lacks, as after a restore. So finished uploads are
+    /// resumed, which sends no bytes if it still has them.
+    pub(crate) fn recheck_files(&mut self) {
+        let uploaded = self.outbox.records.values().filter(|record| {
+            record.outcome.is_none() && record.upload.is_some() && record.content.is_some()
+        });
+        for record in uploaded.cloned().collect::<Vec<_>>() {
+            self.save_outgoing(OutgoingRecord { content: None, ..record });
         }
     }
 

@@ -180,6 +180,10 @@ pub struct ProgressRecord {
     /// incomplete, so that a sum over that list would be too low.
     #[prost(message, optional, tag = "3")]
     pub unread: Option<pb::Unread>,
+    /// The server's time when the application first asked for the new messages of a complete list.
+    /// Later messages are new to it, also if the user has read them.
+    #[prost(uint64, optional, tag = "4")]
+    pub new_messages_after: Option<u64>,
 }
 
 /// A conversation, and how much of its history is stored.
@@ -211,9 +215,23 @@ pub struct ConversationRecord {
     /// not asked for them.
     #[prost(uint64, optional, tag = "8")]
     pub handed_over: Option<u64>,
+    /// While it is present, `handed_over` moves back before the messages from this time on.
+    #[prost(uint64, optional, tag = "9")]
+    pub new_since: Option<u64>,
+    /// Whether `new_since` has been raised to the time at which the user joined the group.
+    #[prost(bool, tag = "10")]
+    pub knows_joining: bool,
 }
 
 impl ConversationRecord {
+    /// Sets the first cursor. What the user has not read is new, and what is later than `after`.
+    pub(crate) fn begin_new_messages(&mut self, after: Option<u64>) {
+        let has_read_any = self.state.read >= self.state.first_visible.max(1);
+        let after = after.filter(|after| has_read_any && self.state.at > *after);
+        self.handed_over = Some(self.state.read);
+        self.new_since = after.map(|after| after + 1);
+    }
+
     /// The sequence number nearest to `seq` that the user can see, as far as is known.
     #[must_use]
     pub fn nearest_visible(&self, seq: u64) -> u64 {

@@ -32,6 +32,8 @@ pub(crate) struct AppRequest {
     deadline: Duration,
     /// Whether an earlier attempt may have had its effect.
     is_in_doubt: bool,
+    /// The messages that must go first, by their client message ids.
+    behind: Vec<Vec<u8>>,
 }
 
 impl RequestQueue {
@@ -75,7 +77,8 @@ impl ChatCore {
 
         let id = self.requests.new_id();
         let deadline = self.timer.after(DEADLINE);
-        let request = AppRequest { id, key, as_of, body, deadline, is_in_doubt: false };
+        let behind = self.outbox.undoing(&body);
+        let request = AppRequest { id, key, as_of, body, deadline, is_in_doubt: false, behind };
         self.requests.waiting.insert(id, request);
         Ok(id)
     }
@@ -88,6 +91,9 @@ impl ChatCore {
                 self.give_up(&request, Error::Ended { reason });
             } else if self.timer.is_due(request.deadline) {
                 self.give_up(&request, Error::Unreachable);
+            } else if request.behind.iter().any(|cmid| self.outbox.is_waiting(cmid)) {
+                // Others pass it, since a message may be stuck.
+                self.requests.waiting.insert(id, request);
             } else if !is_held && self.may_start_app_request(&request) {
                 self.start_app_request(request);
             } else {

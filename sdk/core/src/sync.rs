@@ -57,6 +57,10 @@ impl SyncState {
         self.has_synced && self.progress.lists.is_empty()
     }
 
+    pub(crate) const fn new_messages_after(&self) -> Option<u64> {
+        self.progress.new_messages_after
+    }
+
     pub(crate) fn request_scheduled(&mut self) {
         self.add_list(Request::ScheduledList(pb::ScheduledList {}));
     }
@@ -151,6 +155,11 @@ impl ChatCore {
         self.sync.is_due = true;
         self.sync.has_synced = false;
         self.save_progress();
+    }
+
+    pub(crate) fn set_new_messages_after(&mut self, time: u64) {
+        self.sync.progress.new_messages_after = Some(time);
+        self.out.write(Write::Progress(self.sync.progress.clone()));
     }
 
     fn start_sync(&mut self) -> bool {

@@ -191,10 +191,10 @@ impl ChatCore {
         } else {
             record.counts_unread || state.unread > 0
         };
-        if self.interests.new_messages {
-            record.handed_over.get_or_insert(state.read);
-        }
         let before = std::mem::replace(&mut record.state, state);
+        if self.interests.new_messages && record.handed_over.is_none() {
+            record.begin_new_messages(self.sync.new_messages_after());
+        }
         // Nothing else in a snapshot shows that its node lacks a receipt.
         updates
             .push(Update::PeerCursors { read: before.peer_read, delivered: before.peer_delivered });

@@ -7,6 +7,7 @@ mod ids;
 mod link;
 mod new_messages;
 mod notification;
+mod order;
 mod ranges;
 mod requests;
 mod reset;

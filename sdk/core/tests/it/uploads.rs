@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
-use sdk_core::{Draft, Output, UploadOutcome, model::SendOptions, pb};
+use sdk_core::{
+    Draft, Output, UploadOutcome,
+    model::SendOptions,
+    pb::{self, client_frame::Body as Request},
+};
 
 use crate::harness::{CHAT, Harness};
 
@@ -25,4 +29,28 @@ fn the_pause_after_an_interruption_doubles_up_to_half_a_minute() {
         }
     }
     assert_eq!(attempts, [0, 2, 6, 14, 30, 60, 90]);
+}
+
+#[test]
+fn a_finished_upload_is_resumed_before_its_message_goes_to_a_new_session() {
+    let is_send = |request: &Request| matches!(request, Request::Send(_));
+    let mut client = Harness::with_chat(pb::Conversation::default());
+    let file = Draft::File { name: "note.txt".to_owned(), bytes: 1 };
+    client.core.send(client.now, [1; 16], CHAT, file, SendOptions::default()).unwrap();
+    client.connect();
+    client.core.handle_upload(client.now, [1; 16], UploadOutcome::Created("f1".to_owned()));
+    client.core.handle_upload(client.now, [1; 16], UploadOutcome::Done(Box::default()));
+    client.run();
+    assert!(client.frame(is_send).is_some());
+
+    client.outputs.clear();
+    client.connect();
+    assert!(client.frame(is_send).is_none());
+    assert!(client.outputs.iter().any(
+        |output| matches!(output, Output::Upload { upload, .. } if upload.id.as_deref() == Some("f1"))
+    ));
+
+    client.core.handle_upload(client.now, [1; 16], UploadOutcome::Done(Box::default()));
+    client.run();
+    assert!(client.frame(is_send).is_some());
 }
