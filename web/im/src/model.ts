@@ -28,6 +28,7 @@ import { Threads } from "./state/threads.js";
 import { Typing } from "./state/typing.js";
 import { Archive } from "./store/archive.js";
 import { Cache } from "./store/cache.js";
+import { OutboxOrder } from "./store/outbox_rows.js";
 import { Storage } from "./store/storage.js";
 import type { Store } from "./store/store.js";
 import { Sync } from "./sync.js";
@@ -118,9 +119,9 @@ export class Model {
     const conversations = new ConversationList(context, (conversation, isRevised) => this.updated(conversation, isRevised));
     this.conversations = conversations;
     this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)), () => this.cache.touch());
-    this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate));
-    this.changes = new Changes(context, conversations, this.link, this.pacer, (change, outcome) => this.confirm(change, outcome));
-    this.arrivals = new Arrivals(context, conversations);
+    this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate), (row) => this.changes.holdsUp(row));
+    this.changes = new Changes(context, conversations, this.outbox, this.link, this.pacer, (change, outcome) => this.confirm(change, outcome));
+    this.arrivals = new Arrivals(context, conversations, () => this.cache.touch());
     this.receipts = new Receipts(context, conversations, this.changes, this.pacer);
     this.threads = new Threads(context, conversations, this.history, this.changes, this.receipts);
     this.scheduled = new Scheduled(context, this.changes);
@@ -490,6 +491,7 @@ function contextOf(user: string, host: Host, link: Link, events: Events, storage
     events,
     storage,
     archive: new Archive(storage),
+    order: new OutboxOrder(host),
     serverNow: () => link.serverNow(),
     level: () => link.level,
     request: (name, fields) => link.ask({ [name]: fields }),

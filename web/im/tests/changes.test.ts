@@ -157,6 +157,139 @@ test("a conversation that was hidden offline stays listed if something has come 
   assert.deepEqual([client.list().length, server.got("conversationHide")], [1, []]);
 });
 
+test("a conversation that was hidden offline stays listed if a restored server has a new message under a known number", async () => {
+  const server = serverWith("kept", "lost", "lost too");
+  const client = await entered(server);
+  server.cut();
+  void client.settings.hide(CHAT);
+
+  server.messages.length = 1;
+  server.say("never seen");
+  server.wasRestored = true;
+  await server.heal(client);
+  assert.deepEqual([client.list().length, server.got("conversationHide")], [1, []]);
+});
+
+/** The messages and changes that the server has got, in order. */
+function writesOf({ heard }: Server): string[] {
+  const names = ["threadFollow", "conversationHide", "conversationSet", "withdraw", "read"];
+  return heard.flatMap((frame) => frame["send"]?.content.text.text ?? names.filter((name) => name in frame));
+}
+
+test("hiding and unfollowing keep their place among the waiting messages, also after a restart", async () => {
+  const server = serverWith("root");
+  const store = new MemoryStore();
+  const first = await entered(server, store);
+  server.cut();
+
+  for (const reply of ["one", "I am out"]) void first.queue(CHAT, text(reply), { thread: 1 });
+  first.threads.follow(CHAT, 1, false).catch(ignore);
+  void first.queue(CHAT, text("bye"));
+  first.settings.hide(CHAT).catch(ignore);
+  void first.queue(CHAT, text("back"), { thread: 1 });
+  await first.close();
+
+  await server.heal(await entered(server, store));
+  assert.deepEqual(writesOf(server).filter((one) => one !== "bye"), ["one", "I am out", "threadFollow", "conversationHide", "back"]);
+});
+
+test("a hiding behind own messages does not hide another's message before them", async () => {
+  const server = serverWith("one");
+  const client = await entered(server);
+  server.cut();
+  await client.queue(CHAT, text("bye"));
+  void client.settings.hide(CHAT);
+
+  server.say("wait");
+  await server.heal(client);
+  assert.deepEqual(writesOf(server), ["bye", "conversationSet"]);
+});
+
+test("a message that is stuck holds up a hiding and its pin, but no recall, mute or read mark", async () => {
+  const server = serverWith("one");
+  server.responses.set("send", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
+  const client = await entered(server);
+  const { cmid } = await client.queue(CHAT, text("stuck"));
+  const made = [client.settings.hide(CHAT), client.settings.pin(CHAT, true), client.recall(CHAT, 1), client.settings.mute(CHAT, true)];
+  client.read(CHAT);
+  await server.run();
+  assert.deepEqual(client.changes.list().map(({ kind }) => kind), ["unlist", "settings"]);
+
+  server.heard.length = 0;
+  client.discard(CHAT, cmid);
+  await server.run();
+  assert.deepEqual(writesOf(server).slice(-2), ["conversationHide", "conversationSet"]);
+  await Promise.all(made);
+});
+
+test("a hiding that the server keeps deferring lets later messages pass", async () => {
+  const server = serverWith("one");
+  server.responses.set("conversationHide", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
+  const client = await entered(server);
+  void client.settings.hide(CHAT);
+  await client.queue(CHAT, text("later"));
+  await server.run(9_000);
+  assert.equal(server.got("send").length, 1);
+});
+
+test("a long draft stays whole on its device until another one changes it, and the server gets its beginning", async () => {
+  const server = serverWith("one");
+  const store = new MemoryStore();
+  const first = await entered(server, store);
+  const draft = `a${"😀".repeat(2_000)}`;
+  first.settings.draft(CHAT, draft);
+  await server.run();
+  await first.close();
+
+  const second = await entered(server, store);
+  assert.deepEqual([server.state?.draft, second.conversation(CHAT).draft], [`a${"😀".repeat(1_023)}`, draft]);
+
+  server.cut();
+  server.state = { draft: "elsewhere" };
+  await server.heal(second);
+  assert.equal(second.conversation(CHAT).draft, "elsewhere");
+});
+
+test("the outcome of an untried change is unknown at the end only if a store keeps it for the next run", async () => {
+  for (const store of [new MemoryStore(), undefined]) {
+    const server = serverWith("one");
+    const client = await entered(server, store);
+    server.cut();
+    const refusal = assert.rejects(client.recall(CHAT, 1), { errorName: "Ended", isOutcomeUnknown: store !== undefined });
+    await client.close();
+    await refusal;
+
+    await server.heal(await entered(server, store));
+    assert.equal(server.got("withdraw").length, store === undefined ? 0 : 1);
+  }
+});
+
+test("a waiting file is uploaded again only if the server has lost it", async () => {
+  for (const store of [new MemoryStore(), undefined]) {
+    const server = serverWith("hello");
+    const files = new Set<string>();
+    let uploads = 0;
+    const transport = async ({ method, url }: HttpRequest) => {
+      if (method === "POST") files.add(`f${(uploads += 1)}`);
+      const id = method === "POST" ? `f${uploads}` : (url.split("/").at(-1) ?? "");
+      return { status: files.has(id) ? 200 : 404, header: (name: string) => (name === "location" ? id : "5"), text: JSON.stringify({ content: { file: { file: { id } } } }) };
+    };
+    Object.assign(server.host, { transport });
+    server.responses.set("send", undefined);
+    const client = await entered(server, store);
+    await client.queueFile(CHAT, new Blob(["bytes"]), "a.txt");
+    await server.run();
+    server.cut();
+    await server.heal(client);
+
+    server.cut();
+    files.clear();
+    if (store !== undefined) await client.close();
+    await server.heal(store === undefined ? client : await entered(server, store));
+    assert.deepEqual(server.got("send").map(({ content }) => content.file.file.id), ["f1", "f1", "f2"]);
+  }
+});
+
 test("a message says what its writer had seen, and reads no more than the server says", async () => {
   const server = serverWith("see you there");
   server.state = { read: 1 };
@@ -203,7 +336,7 @@ test("of two tabs, one uploads a queued file", async () => {
   await tabs[0].queueFile(CHAT, new Blob(["bytes"]), "a.txt");
   await server.run();
   await server.heal(...tabs);
-  assert.deepEqual([methods, server.got("send").length], [["POST", "PATCH", "GET"], 1]);
+  assert.deepEqual([methods.filter((method) => method !== "GET"), server.got("send").length], [["POST", "PATCH"], 1]);
 });
 
 test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the options of removed messages", async () => {

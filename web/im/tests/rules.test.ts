@@ -181,3 +181,25 @@ test("each new message of others is announced once: unread ones, replies, and th
   await server.heal(second);
   assert.deepEqual(heard, ["unread reply", "waiting", "pushed", "while closed", "reply while closed", "after a reset"]);
 });
+
+test("a conversation that appears while the client is closed is announced though it was read, without its older messages", async () => {
+  for (const [id, expected] of [[CHAT, ["before joining", "order", "reply"]], [GROUP, ["order", "reply"]]] as const) {
+    const server = new Server(id);
+    server.say("before the first run");
+    server.state = undefined;
+    const store = new MemoryStore();
+    const heard: string[] = [];
+    const listen = (client: Client): unknown => client.on("message", (_, message) => heard.push(words(message)));
+    await server.run();
+    await (await server.open({ store }, listen)).close();
+
+    server.say("before joining");
+    server.responses.set("groupGet", { group: { id: "team", member: { user: "ada", joinedAt: server.say("order").at } } });
+    server.responses.set("threadGet", { thread: { root: "3", read: "4" } });
+    server.say("reply", { options: { thread: "3" } });
+    server.state = { read: 4 };
+    await (await server.open({ store }, listen)).close();
+    await server.open({ store }, listen);
+    assert.deepEqual(heard, expected);
+  }
+});

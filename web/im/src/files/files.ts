@@ -24,6 +24,11 @@ export class Files extends Uploads {
     return JSON.parse(response.text) as FileInfo;
   }
 
+  /** Whether the server has a file. It is tried again after broken connections, as an upload is. */
+  exists(id: string, signal?: AbortSignal): Promise<boolean> {
+    return this.has(`/v1/files/${encodeURIComponent(id)}`, signal);
+  }
+
   /** Describes many files, with fresh links. Those that do not exist are left out. */
   async lookUp(ids: string[]): Promise<FileInfo[]> {
     const files: FileInfo[] = [];

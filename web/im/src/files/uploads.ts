@@ -71,6 +71,20 @@ export class Uploads {
     await this.call({ method: "DELETE", path: this.pathOf(id), headers: TUS });
   }
 
+  protected async has(path: string, signal: AbortSignal | undefined): Promise<boolean> {
+    for (let tries = 0; ; tries += 1) {
+      try {
+        await this.call({ method: "GET", path, headers: {}, signal });
+        return true;
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (error instanceof ApiError && (error.status === 404 || error.status === 410)) return false;
+        if (!(error instanceof ApiError) || !PASSING.includes(error.status) || tries >= TRIES_MAX) throw error;
+        await this.pause(jitter(tries, this.host.random()), signal);
+      }
+    }
+  }
+
   private async create(blob: Blob, { name, created, signal }: UploadOptions): Promise<string> {
     const filename = btoa(String.fromCharCode(...new TextEncoder().encode(name)));
     const headers = { ...TUS, "upload-length": String(blob.size), "upload-metadata": `filename ${filename}` };

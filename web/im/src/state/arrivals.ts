@@ -1,6 +1,7 @@
 // The event `message`: each new message of others once, whether it was pushed or has waited on the server.
 
 import { Backlog } from "../backlog.js";
+import { isError } from "../request_error.js";
 import { long, type WireThread } from "../wire.js";
 import type { Context } from "./context.js";
 import type { Announced, Conversation } from "./conversation.js";
@@ -9,8 +10,10 @@ import { expired, type Message, readMessage } from "./log.js";
 
 const PAGE = 100;
 
-/** Each conversation has a cursor, `announced`. One that has none yet begins with its unread messages. */
+/** Each conversation has a cursor, `announced`. One without begins with what is unread or later than `since`. */
 export class Arrivals {
+  /** When the application first listened, by the server's clock. Later messages are new, also read ones. */
+  since: number | undefined;
   private readonly behind = new Backlog((id) => this.catchUp(id));
   /** The conversations that are catching up, and whether each was asked to meanwhile. */
   private readonly running = new Map<string, boolean>();
@@ -19,9 +22,11 @@ export class Arrivals {
   /** Until a sync is complete, the model may be that of another history. */
   private isPaused = true;
 
+  /** `moved` is called when `since` has changed. */
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
+    private readonly moved: () => void,
   ) {}
 
   pause(): void {
@@ -37,6 +42,9 @@ export class Arrivals {
   reset(): void {
     this.pause();
     this.starts.clear();
+    // The cursors of hidden conversations are lost with their rows.
+    this.since = undefined;
+    this.moved();
     for (const conversation of this.conversations.all.values()) {
       if (conversation.announced !== undefined) this.move(conversation, { ...conversation.announced, isDoubtful: true });
     }
@@ -44,7 +52,12 @@ export class Arrivals {
 
   lookAtAll(): void {
     if (this.isPaused) return;
-    for (const conversation of this.conversations.all.values()) this.look(conversation);
+    const all = [...this.conversations.all.values()];
+    if (this.since === undefined && this.context.events.isHeard("message")) {
+      this.since = all.reduce((latest, { at }) => Math.max(latest, at), this.context.serverNow());
+      this.moved();
+    }
+    for (const conversation of all) this.look(conversation);
   }
 
   /** A conversation may have messages that were not announced. */
@@ -93,7 +106,9 @@ export class Arrivals {
   /** Gives a conversation its cursor, and announces the unread replies before that. Returns which others are new. */
   private async begin(conversation: Conversation): Promise<(message: Message) => Promise<boolean>> {
     const { id, announced } = conversation;
-    const start = Math.min(conversation.head, this.starts.get(id) ?? conversation.confirmed.read);
+    const read = Math.min(conversation.head, this.starts.get(id) ?? conversation.confirmed.read);
+    const since = await this.sinceIn(conversation);
+    const start = since === undefined ? read : await this.lastBefore(id, read, since);
     const wasAnnounced = ({ at, seq }: Message): boolean => announced !== undefined && (at < announced.at || (at === announced.at && seq <= announced.seq));
 
     const threads = await this.unreadThreads(conversation);
@@ -111,7 +126,7 @@ export class Arrivals {
     return async (message) => {
       const { thread, seq } = message;
       if (wasAnnounced(message)) return false;
-      if (thread === undefined || seq > head) return true;
+      if (thread === undefined || seq > head || (since !== undefined && message.at >= since)) return true;
 
       if (!cursors.has(thread)) {
         // A thread that is refused counts as unread, or it would hold up the conversation for ever.
@@ -120,6 +135,31 @@ export class Arrivals {
       }
       return seq > (cursors.get(thread) ?? 0);
     };
+  }
+
+  /** From when on the messages of a conversation without a cursor are new. Undefined: it has none that late. */
+  private async sinceIn({ group, at }: Conversation): Promise<number | undefined> {
+    const { since } = this;
+    if (since === undefined || at <= since) return undefined;
+    if (group === undefined) return since + 1;
+
+    // An open history shows what was said before the user joined.
+    const fetched = await this.context.requestInBackground("groupGet", { group }).catch((error: unknown) => {
+      if (isError(error, "GroupNotFound")) return undefined;
+      throw error;
+    });
+    return fetched?.member && Math.max(since + 1, long(fetched.member.joinedAt));
+  }
+
+  /** The last message up to `high` that is from before `time`, or 0. */
+  private async lastBefore(id: string, high: number, time: number): Promise<number> {
+    for (let from = high; from > 0; ) {
+      const { messages = [], next } = await this.context.requestInBackground("pull", { conversation: id, from: String(from), down: true, limit: PAGE });
+      const earlier = messages.filter(({ at }) => long(at) < time).map(({ seq }) => long(seq));
+      if (earlier.length > 0) return Math.max(...earlier);
+      from = long(next);
+    }
+    return 0;
   }
 
   private async unreadThreads({ id, confirmed }: Conversation): Promise<WireThread[]> {

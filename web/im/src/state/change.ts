@@ -4,13 +4,16 @@ import { addressOf } from "../ids.js";
 import type { EditOptions } from "../schema/request.js";
 import type { Body, Content, Options, ScheduledMessage } from "../wire.js";
 import type { Attempted } from "./failure.js";
-import { emptied, type Message } from "./log.js";
+import { emptied, type Message, threadOf } from "./log.js";
 
 /** The bits of a conversation's `marks` that this client gives a meaning. */
 export const MARKS = { unread: 2, archived: 4 } as const;
 
 /** What keyboards add to a reaction without changing its looks. */
 const INVISIBLE = /\u00ad|\u200b|\u2060|\ufeff|\ufe0e|\ufe0f/g;
+
+/** The longest draft that the server takes. */
+const DRAFT_BYTES_MAX = 4_096;
 
 /** What the user has asked for. Stores keep it, so kinds and fields may only be added. */
 export type Intent =
@@ -23,8 +26,8 @@ export type Intent =
   | { kind: "settings"; pinned?: boolean; mutedUntil?: string }
   | { kind: "mark"; mark: keyof typeof MARKS; on: boolean }
   | { kind: "draft"; draft: string }
-  /** The conversation stays listed if it has moved on from `head`. */
-  | { kind: "unlist"; head: number }
+  /** The conversation stays listed if it has a message after `head` or `at` whose cmid is not in `unsent`. */
+  | { kind: "unlist"; head: number; at?: number; unsent?: string[] }
   /** `seq` is the newest message that the options name. */
   | { kind: "schedule"; cmid: string; at: number; content: Content; options: Options; seq?: number }
   | { kind: "cancelScheduled"; cmid: string };
@@ -98,8 +101,18 @@ export function scheduledAfter(messages: ScheduledMessage[], change: WaitingChan
   return [...others, { conversation, cmid, at: String(at), content, options }].sort((a, b) => Number(a.at) - Number(b.at));
 }
 
-/** The request of a change, for a conversation that the server has with this `head` and these `marks`. */
-export function requestOf(change: WaitingChange, user: string, head: number, marks: number): Body {
+/** Whether a message would undo a change that reached the server before it, or the reverse. Such keep their order. */
+export function conflictsWith(change: Intent, options: Options): boolean {
+  return change.kind === "unlist" || (change.kind === "follow" && change.seq === threadOf(options));
+}
+
+/** The beginning of a draft, as far as the server takes it. */
+export function sharedPartOf(draft: string): string {
+  return draft.slice(0, new TextEncoder().encodeInto(draft, new Uint8Array(DRAFT_BYTES_MAX)).read);
+}
+
+/** The request of a change, for a conversation with these `marks`. `hasNews`: it has more than the user hid. */
+export function requestOf(change: WaitingChange, user: string, hasNews: boolean, marks: number): Body {
   const { conversation } = change;
   const seq = "seq" in change ? String(change.seq) : "";
 
@@ -123,9 +136,9 @@ export function requestOf(change: WaitingChange, user: string, head: number, mar
     case "mark":
       return { conversationSet: { conversation, marks: marksAfter(marks, change) } };
     case "draft":
-      return { conversationSet: { conversation, draft: change.draft } };
+      return { conversationSet: { conversation, draft: sharedPartOf(change.draft) } };
     case "unlist":
-      return head > change.head ? { conversationSet: { conversation, pinned: false } } : { conversationHide: { conversation } };
+      return hasNews ? { conversationSet: { conversation, pinned: false } } : { conversationHide: { conversation } };
     case "schedule":
       return { schedule: { at: String(change.at), send: { ...addressOf(conversation, user), cmid: change.cmid, content: change.content, options: change.options } } };
     case "cancelScheduled":

@@ -8,11 +8,12 @@ import { LEVEL_KEYS } from "../repetition.js";
 import { ended, isEnded, isError, outcomeUnknown, RequestError, tooMuch } from "../request_error.js";
 import { OutboxRows } from "../store/outbox_rows.js";
 import type { Transaction } from "../store/storage.js";
-import { long, type WireConversation } from "../wire.js";
-import { type Intent, requestOf, type WaitingChange } from "./change.js";
+import { type Long, long, type Responses, type WireConversation } from "../wire.js";
+import { conflictsWith, type Intent, requestOf, type WaitingChange } from "./change.js";
 import { type Context, ignore } from "./context.js";
 import type { ConversationList } from "./conversation_list.js";
 import { adoptFields, historyReset, PENDING_MAX_MS, setFailure, tooOld } from "./failure.js";
+import type { Outbox, OutboxRow } from "./outbox.js";
 
 const CHANGES = "outbox/changes/";
 /** Changes that wait in one conversation. */
@@ -21,6 +22,7 @@ const LANE_MAX = 1_000;
 const PACE_MS: Partial<Record<Intent["kind"], number>> = { read: 1_000, draft: 1_500 };
 /** A change that the server keeps deferring, as while the back end that must approve it is down, lets others pass. */
 const ASIDE_MS = 10_000;
+const PAGE = 100;
 
 interface Entry {
   change: WaitingChange;
@@ -49,11 +51,12 @@ export class Changes {
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
+    private readonly outbox: Outbox,
     private readonly link: Link,
     private readonly pacer: Pacer,
     private readonly confirm: Confirm,
   ) {
-    this.rows = new OutboxRows(context.host, context.storage, CHANGES, ({ id }) => id);
+    this.rows = new OutboxRows(context.host, context.storage, context.order, CHANGES, ({ id }) => id);
     context.events.on("messages", (id) => this.flow(id));
   }
 
@@ -86,6 +89,14 @@ export class Changes {
     this.add(id, intent);
   }
 
+  /** Whether a message must wait for an earlier change. It does not wait for a lane that the server keeps deferring. */
+  holdsUp({ conversation: id, order, outgoing }: OutboxRow): boolean {
+    const waiting = this.lanes.get(id)?.filter(({ change }) => change.failure === undefined) ?? [];
+    // The changes of a conversation that has not begun wait for its first message.
+    if (!this.conversations.peek(id).exists || waiting.some(({ isAside }) => isAside)) return false;
+    return waiting.some(({ change }) => change.order < order && conflictsWith(change, outgoing.options));
+  }
+
   /** Takes up what an earlier run or another tab has stored, and drops what another tab has removed. */
   async restore(transaction: Transaction): Promise<void> {
     const { rows, gone } = await this.rows.read(transaction);
@@ -114,7 +125,8 @@ export class Changes {
     if (kind !== "ended") return;
 
     for (const entry of this.entries()) {
-      for (const { fail } of entry.waiters.splice(0)) fail(ended(entry.change.isTried));
+      // The next run will send a stored one.
+      for (const { fail } of entry.waiters.splice(0)) fail(ended(entry.change.isTried || this.context.storage.hasStore));
       // No later run would send it.
       if (!this.context.storage.hasStore) this.remove(entry);
     }
@@ -144,7 +156,8 @@ export class Changes {
     const { host, storage } = this.context;
     const seq = "seq" in intent ? intent.seq : undefined;
     const asOf = seq === undefined ? undefined : this.conversations.peek(id).timeOf(seq);
-    const change = { ...intent, id: newKey(host), conversation: id, order: this.rows.nextOrder(), asOf };
+    const change: WaitingChange = { ...intent, id: newKey(host), conversation: id, order: this.context.order.next(), asOf };
+    if (change.kind === "unlist") change.unsent = this.outbox.pending(id).map(({ outgoing }) => outgoing.cmid);
     const entry: Entry = { change, stage: storage.isUsable ? "storing" : "waiting", waiters: [] };
 
     if ((this.lanes.get(laneOf(change))?.length ?? 0) >= LANE_MAX) throw tooMuch();
@@ -234,6 +247,8 @@ export class Changes {
     const { change } = entry;
     entry.isAside = true;
     this.interrupt(entry);
+    // The messages behind it go on.
+    this.context.events.emit("changes", change.conversation);
 
     // The first call begins a pause, at whose end the second one runs.
     this.pacer.run(change.id, ASIDE_MS, ignore);
@@ -245,7 +260,7 @@ export class Changes {
 
   /** The change of a lane whose turn it is, if it can go. Only a recall passes another change of its message. */
   private next(lane: string): Entry | undefined {
-    const waiting = this.lanes.get(lane)?.filter(({ change }) => change.failure === undefined) ?? [];
+    const waiting = this.clearOfMessages(this.lanes.get(lane)?.filter(({ change }) => change.failure === undefined) ?? []);
     const held = waiting.filter(({ isAside }) => isAside).map(({ change }) => subjectOf(change));
     const entry = waiting.find(({ change, isAside }) => isAside !== true && (change.kind === "recall" || !held.includes(subjectOf(change))));
     if (this.isHeld || entry === undefined || entry.stage === "storing") return undefined;
@@ -254,6 +269,20 @@ export class Changes {
     const conversation = this.conversations.all.get(lane);
     const isBeginning = conversation?.exists === false && conversation.outgoing.some(({ failure }) => failure === undefined);
     return isBeginning ? undefined : entry;
+  }
+
+  /** Leaves out the changes that earlier messages would undo. The others pass them, since a message may be stuck. */
+  private clearOfMessages(entries: Entry[]): Entry[] {
+    let isHidingBehind = false;
+    return entries.filter(({ change }) => {
+      // Hiding would undo a later pin.
+      if (change.kind === "settings") return !isHidingBehind || change.pinned === undefined;
+      if (change.kind !== "unlist" && change.kind !== "follow") return true;
+
+      const isBehind = this.outbox.pending(change.conversation).some(({ order, outgoing }) => order < change.order && conflictsWith(change, outgoing.options));
+      isHidingBehind ||= isBehind && change.kind === "unlist";
+      return !isBehind;
+    });
   }
 
   private flow(lane: string): void {
@@ -320,13 +349,30 @@ export class Changes {
     // These two depend on what other devices and users have done while they waited.
     const isRelative = change.kind === "mark" || change.kind === "unlist";
     const present = isRelative ? await link.ask<WireConversation>({ conversationGet: { conversation } }, true, signal) : undefined;
+    const hasNews = change.kind === "unlist" && present !== undefined && (await this.hasNews(change, present, signal));
 
     signal.throwIfAborted();
     if (change.isTried !== true) {
       change.isTried = true;
       if (!(change.kind in PACE_MS)) void this.rows.save(change);
     }
-    await link.ask({ ...requestOf(change, this.context.user, long(present?.head), present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal, deferred);
+    await link.ask({ ...requestOf(change, this.context.user, hasNews, present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal, deferred);
+  }
+
+  /** Whether a conversation has more than the user hid. After a restore, only the time can tell. */
+  private async hasNews({ head, at = Number.POSITIVE_INFINITY, unsent = [] }: Intent & { kind: "unlist" }, present: WireConversation, signal: AbortSignal): Promise<boolean> {
+    const isLater = (seq: Long | undefined, time: Long | undefined): boolean => long(seq) > head || long(time) > at;
+    if (!isLater(present.head, present.activeAt ?? present.at)) return false;
+    if (unsent.length === 0) return true;
+
+    for (let from = present.head; from !== undefined; ) {
+      const pull = { conversation: present.id, from: String(from), down: true, limit: PAGE };
+      const { messages = [], next } = await this.link.ask<Responses["pull"]>({ pull }, true, signal);
+      const later = messages.filter((message) => isLater(message.seq, message.at));
+      if (later.some(({ sender, cmid = "" }) => sender !== this.context.user || !unsent.includes(cmid))) return true;
+      from = later.length < messages.length ? undefined : next;
+    }
+    return false;
   }
 
   private isOld({ order }: WaitingChange): boolean {

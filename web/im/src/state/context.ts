@@ -3,6 +3,7 @@
 import type { Events } from "../events.js";
 import type { Host } from "../host.js";
 import type { Archive } from "../store/archive.js";
+import type { OutboxOrder } from "../store/outbox_rows.js";
 import type { Storage } from "../store/storage.js";
 import type { Requester } from "../wire.js";
 
@@ -16,6 +17,7 @@ export interface Context {
   events: Events;
   storage: Storage;
   archive: Archive;
+  order: OutboxOrder;
   request: Requester;
   /** For what the user does not wait for. */
   requestInBackground: Requester;

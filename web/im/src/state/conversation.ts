@@ -2,7 +2,7 @@
 
 import { groupOf, peerOf } from "../ids.js";
 import { type Content, long, type Options, type WireConversation } from "../wire.js";
-import { MARKS, messageAfter, type OwnState, stateAfter, type WaitingChange } from "./change.js";
+import { MARKS, messageAfter, type OwnState, sharedPartOf, stateAfter, type WaitingChange } from "./change.js";
 import type { Attempted } from "./failure.js";
 import { expired, Log, type Message, readMessage, threadOf } from "./log.js";
 
@@ -27,6 +27,8 @@ export interface Outgoing extends Attempted {
   failureName?: string;
   /** Present until its file is uploaded. `content` has only the file's name and size so far. */
   upload?: { name: string; id?: string; sentBytes: number };
+  /** Present once its file is uploaded. If the server loses that before the message is sent, `upload` comes back. */
+  uploaded?: { name: string; id: string };
   /** The last message that the device had when this one was written. Sending reads no further. */
   seen?: number;
   /** A message that is later than this is not one that `seen` or the options meant. */
@@ -63,7 +65,7 @@ export interface Announced {
 }
 
 /** What is stored of a conversation, beside its `confirmed` state. */
-const STORED = ["title", "avatar", "head", "first", "revision", "at", "delivered", "members", "role", "countsUnread", "isDescribed", "announced"] as const;
+const STORED = ["title", "avatar", "head", "first", "revision", "at", "delivered", "members", "role", "countsUnread", "isDescribed", "announced", "longDraft"] as const;
 
 /** The stored form of a conversation. */
 export type ConversationRow = Partial<Pick<Conversation, (typeof STORED)[number] | "last"> & OwnState> & {
@@ -118,6 +120,8 @@ export class Conversation {
   /** The threads that were fetched, by root. */
   readonly threads = new Map<number, Thread>();
   announced: Announced | undefined;
+  /** The last draft of this device, if the server takes only its beginning. It shows while the server has that. */
+  longDraft: string | undefined;
   /** The state as the server has it. The fields of the same names add the waiting changes. */
   confirmed = NOTHING;
   /** Whether the server has described it. Otherwise only pushes have told of it. */
@@ -297,6 +301,7 @@ export class Conversation {
 
   /** Begins or ends to show a change. */
   setWaiting(change: WaitingChange, isWaiting: boolean): void {
+    if (isWaiting && change.kind === "draft") this.longDraft = sharedPartOf(change.draft) === change.draft ? undefined : change.draft;
     const others = this.changes.filter(({ id }) => id !== change.id);
     this.changes = isWaiting ? [...others, change].sort((a, b) => a.order - b.order) : others;
     this.show();
@@ -365,6 +370,7 @@ export class Conversation {
   private show(): void {
     const { changes, head } = this;
     Object.assign(this, changes.reduce((state, change) => stateAfter(state, head, change), this.confirmed));
+    if (this.longDraft !== undefined && this.draft === sharedPartOf(this.longDraft)) this.draft = this.longDraft;
     this.last = this.confirmedLast && messageAfter(this.confirmedLast, changes);
 
     this.threads.clear();

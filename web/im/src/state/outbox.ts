@@ -24,7 +24,7 @@ const OUTGOING_MAX = 1_000;
 const PROGRESS_EVERY_MS = 2_000;
 
 /** The stored form of an unsent message. */
-interface OutboxRow {
+export interface OutboxRow {
   conversation: string;
   /** Its place in the outbox: when it was queued, but later than all before it. */
   order: number;
@@ -32,8 +32,10 @@ interface OutboxRow {
 }
 
 interface Entry extends OutboxRow {
-  /** The file to upload, unless it is still in the store only. */
+  /** Its file, unless that is in the store only. */
   blob?: Blob;
+  /** Whether the server has shown, since this socket opened, that it has the uploaded file. */
+  isFileChecked?: boolean;
   /** Callers who wait until it is sent or refused. */
   waiters: (() => void)[];
 }
@@ -54,15 +56,22 @@ export class Outbox {
   /** A server that was restored from a backup gives known `seq`s to other messages, so replies wait for its word. */
   private holdsReplies = true;
 
-  /** `sent` is called with each message that the server has acknowledged. */
+  /** `sent` gets each message that the server has acknowledged. `isHeldUp`: an earlier change must go first. */
   constructor(
     private readonly context: Context,
     private readonly conversations: ConversationList,
     private readonly link: Link,
     private readonly files: Files,
     private readonly sent: (id: string, message: Message, isDuplicate: boolean) => void,
+    private readonly isHeldUp: (row: OutboxRow) => boolean,
   ) {
-    this.rows = new OutboxRows(context.host, context.storage, MESSAGES, ({ outgoing }) => outgoing.cmid);
+    this.rows = new OutboxRows(context.host, context.storage, context.order, MESSAGES, ({ outgoing }) => outgoing.cmid);
+    context.events.on("changes", (id) => this.sendNext(conversations.peek(id)));
+  }
+
+  /** The messages of a conversation that are under way. */
+  pending(id: string): OutboxRow[] {
+    return [...this.entries.values()].filter(({ conversation, outgoing }) => conversation === id && outgoing.failure === undefined);
   }
 
   /** Takes up what an earlier run or another tab has stored, and drops what another tab has sent or discarded. */
@@ -95,7 +104,7 @@ export class Outbox {
     const { storage } = this.context;
     const conversation = this.conversations.get(id);
     const replaced = this.entries.get(outgoing.cmid);
-    const entry: Entry = { conversation: id, order: this.rows.nextOrder(), outgoing, blob, waiters: replaced?.waiters ?? [] };
+    const entry: Entry = { conversation: id, order: this.context.order.next(), outgoing, blob, waiters: replaced?.waiters ?? [] };
 
     this.noteSeen(entry);
     // One that goes at once is stored as tried, which spares a commit.
@@ -128,7 +137,8 @@ export class Outbox {
     if (entry?.outgoing.failure === undefined) return;
 
     setFailure(entry.outgoing, undefined);
-    entry.order = this.rows.nextOrder();
+    entry.order = this.context.order.next();
+    entry.isFileChecked = false;
     this.noteSeen(entry);
     void this.save(entry);
     this.show(entry);
@@ -160,6 +170,7 @@ export class Outbox {
     if (kind !== "online") {
       this.holdsReplies = true;
       for (const { stop } of this.inFlight.values()) stop.abort();
+      for (const entry of this.entries.values()) entry.isFileChecked = false;
     }
 
     for (const entry of this.entries.values()) {
@@ -207,8 +218,9 @@ export class Outbox {
     wake(entry);
   }
 
-  private mustWait({ outgoing }: Entry): boolean {
-    return this.link.state.kind !== "online" || (this.holdsReplies && outgoing.upload === undefined && isReply(outgoing));
+  private mustWait(entry: Entry): boolean {
+    if (this.link.state.kind !== "online") return true;
+    return entry.outgoing.upload === undefined && ((this.holdsReplies && isReply(entry.outgoing)) || this.isHeldUp(entry));
   }
 
   private show({ conversation: id, outgoing }: Entry): void {
@@ -253,6 +265,7 @@ export class Outbox {
     try {
       if (this.link.state.kind === "ended") throw ended();
       if (this.context.host.now() - entry.order > PENDING_MAX_MS) throw tooOld();
+      if (outgoing.uploaded !== undefined && entry.isFileChecked !== true) await this.checkFile(entry, outgoing.uploaded, signal);
       await (outgoing.upload === undefined ? this.send(entry, signal) : this.upload(entry, outgoing.upload, signal));
     } catch (error) {
       const isPassing = error instanceof ApiError && PASSING.includes(error.status);
@@ -280,6 +293,18 @@ export class Outbox {
     this.sent(entry.conversation, readMessage({ seq: sent.seq ?? 0, at: sent.at, sender: user, cmid, content, options }), sent.duplicate ?? false);
   }
 
+  /** The server takes a message whose file it lacks, as after a restore or when it was unsent for a day. */
+  private async checkFile(entry: Entry, { id, name }: NonNullable<Outgoing["uploaded"]>, signal: AbortSignal): Promise<void> {
+    const hasFile = await this.files.exists(id, signal);
+    signal.throwIfAborted();
+    entry.isFileChecked = true;
+    if (hasFile) return;
+
+    entry.outgoing.uploaded = undefined;
+    entry.outgoing.upload = { name, sentBytes: 0 };
+    void this.save(entry);
+  }
+
   private async upload(entry: Entry, upload: NonNullable<Outgoing["upload"]>, signal: AbortSignal): Promise<void> {
     const { events, host, storage } = this.context;
     const blob = entry.blob ?? (await storage.run((transaction) => transaction.value(FILES + keyOf(entry.outgoing.cmid))));
@@ -305,7 +330,8 @@ export class Outbox {
 
     entry.outgoing.content = content;
     entry.outgoing.upload = undefined;
-    entry.blob = undefined;
+    entry.outgoing.uploaded = upload.id === undefined ? undefined : { id: upload.id, name: upload.name };
+    entry.isFileChecked = !signal.aborted;
     void this.save(entry);
   }
 

@@ -29,10 +29,11 @@ export class Settings {
 
   /** Takes a conversation off the list until something new comes. */
   hide(id: string): Promise<void> {
-    return this.changes.make(id, { kind: "unlist", head: this.conversations.peek(id).head });
+    const { head, at } = this.conversations.peek(id);
+    return this.changes.make(id, { kind: "unlist", head, at: at || undefined });
   }
 
-  /** Saves a draft; it stays local while the conversation does not exist yet. */
+  /** Saves a draft; it stays local while the conversation does not exist yet. Other devices get its first 4 KiB. */
   draft(id: string, draft: string): void {
     const conversation = this.conversations.peek(id);
     if (conversation.draft === draft) return;

@@ -1,6 +1,7 @@
 // Restores the model from the store, and begins to store it.
 
 import type { Link } from "../link.js";
+import type { Arrivals } from "../state/arrivals.js";
 import type { ConversationList } from "../state/conversation_list.js";
 import type { History } from "../state/history.js";
 import type { Profiles } from "../state/profiles.js";
@@ -19,10 +20,12 @@ interface AccountRow {
   scheduled: ScheduledMessage[];
   /** Absent in the stores of 0.3.0. */
   clock?: { offsetMs: number; expiredUntil: number };
+  announcesSince?: number;
 }
 
 /** The parts of the model that are stored. */
 interface Model {
+  arrivals: Arrivals;
   conversations: ConversationList;
   history: History;
   link: Link;
@@ -43,7 +46,7 @@ export class Cache {
 
   /** Fills the model, which must be empty. */
   async restore(transaction: Transaction): Promise<void> {
-    const { conversations, history, link, profiles, roster, scheduled, sync } = this.model;
+    const { arrivals, conversations, history, link, profiles, roster, scheduled, sync } = this.model;
     await conversations.restoreFirstScreen(transaction);
     const stored = await this.load(transaction);
     if (stored === undefined) return;
@@ -54,6 +57,7 @@ export class Cache {
     scheduled.confirmed = stored.account.scheduled;
     link.clockOffsetMs = stored.account.clock?.offsetMs ?? 0;
     history.expiry.expiredUntil = stored.account.clock?.expiredUntil ?? 0;
+    arrivals.since = stored.account.announcesSince;
     sync.position = stored.account.position;
     this.restoredFrom = JSON.stringify(stored.account);
   }
@@ -87,15 +91,16 @@ export class Cache {
     if (hasClaim()) await history.checkArchive();
   }
 
-  /** The sync position, the contacts, the scheduled messages or the clock have changed. */
+  /** Something in the account's row has changed, such as the sync position or the contacts. */
   touch(): void {
-    const { history, link, roster, scheduled, sync } = this.model;
+    const { arrivals, history, link, roster, scheduled, sync } = this.model;
     const row = (): AccountRow => ({
       format: CACHE_FORMAT,
       position: sync.position,
       roster: roster.row(),
       scheduled: scheduled.confirmed,
       clock: { offsetMs: link.clockOffsetMs, expiredUntil: history.expiry.expiredUntil },
+      announcesSince: arrivals.since,
     });
     this.storage.touch(ACCOUNT, row);
   }

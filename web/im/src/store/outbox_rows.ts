@@ -14,31 +14,43 @@ export interface StoredRows<Row> {
   gone: string[];
 }
 
+/** The one order of all messages and changes in the outbox. */
+export class OutboxOrder {
+  private last = 0;
+
+  constructor(private readonly host: Host) {}
+
+  /** A place in the outbox: the present time, but later than all before it. */
+  next(): number {
+    this.last = Math.max(this.last + 1, this.host.now());
+    return this.last;
+  }
+
+  /** An earlier run or another tab has taken this place. */
+  saw(order: number): void {
+    this.last = Math.max(this.last, order);
+  }
+}
+
 /** The rows below a prefix, each with an id in base64. */
 export class OutboxRows<Row extends { order: number }> {
   /** How many writes of each row are not committed yet. */
   private readonly writing = new Map<string, number>();
   /** The rows that are known to have been stored. */
   private readonly stored = new Set<string>();
-  private lastOrder = 0;
 
   constructor(
     private readonly host: Host,
     private readonly storage: Storage,
+    private readonly order: OutboxOrder,
     private readonly prefix: string,
     private readonly idOf: (row: Row) => string,
   ) {}
 
-  /** A place in the outbox: the present time, but later than all before it. */
-  nextOrder(): number {
-    this.lastOrder = Math.max(this.lastOrder + 1, this.host.now());
-    return this.lastOrder;
-  }
-
   async read(transaction: Transaction): Promise<StoredRows<Row>> {
     const all = [...(await transaction.list<Row>(this.prefix)).values()].sort((a, b) => a.order - b.order);
     const ids = new Set(all.map(this.idOf));
-    this.lastOrder = Math.max(this.lastOrder, all.at(-1)?.order ?? 0);
+    this.order.saw(all.at(-1)?.order ?? 0);
 
     const gone = [...this.stored].filter((id) => !ids.has(id) && !this.writing.has(id));
     const rows = all.filter((row) => !this.writing.has(this.idOf(row)));
