@@ -437,6 +437,8 @@ pub struct CursorView {
     pub read: Sequence,
     /// Has received up to here.
     pub delivered: Sequence,
+    /// Joined too late to see the messages before this one.
+    pub visible_from: Sequence,
 }
 
 /// Unread messages over all conversations.

@@ -194,6 +194,7 @@ fn answer_accounts(answer: &Answer, about: &str) -> Option<Body> {
                 user: user.to_string(),
                 read: cursor.read.0,
                 delivered: cursor.delivered.0,
+                visible_from: Some(cursor.visible_from.0).filter(|seq| *seq > 1).unwrap_or(0),
             });
             Body::Cursors(pb::Cursors { cursors, next })
         }

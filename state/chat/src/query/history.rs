@@ -293,7 +293,8 @@ impl<'a> VisibleRange<'a> {
         let prefix = key::of_conversation(table::MEMBER, self.conversation);
         let found: Page<UserId, Member> = self.reader.users(&prefix, page);
         let cursor = |(user, member): (UserId, Member)| {
-            (user, CursorView { read: member.read, delivered: member.delivered })
+            let Member { read, delivered, visible_from, .. } = member;
+            (user, CursorView { read, delivered, visible_from })
         };
         Page { rows: found.rows.into_iter().map(cursor).collect(), more: found.more }
     }

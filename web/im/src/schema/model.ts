@@ -326,6 +326,11 @@ export interface Cursor {
   user: string;
   read?: Long;
   delivered?: Long;
+  /**
+   * The member joined too late to see the messages before this one, so the cursors say nothing of
+   * them. 0: the member sees all.
+   */
+  visibleFrom?: Long;
 }
 /** Messages before `first` are gone. */
 export interface Trimmed {
