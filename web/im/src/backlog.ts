@@ -8,27 +8,28 @@ export class Backlog {
   private readonly waiting = new Set<string>();
   /** The same ids as a stack: what has just happened goes before what a sync has found. */
   private readonly order: string[] = [];
-  private inFlight = 0;
+  private readonly inFlight = new Set<string>();
 
-  /** A `request` that fails is not repeated. */
+  /** A `request` that fails is not repeated. Those of one id follow each other, so the latest response comes last. */
   constructor(private readonly request: (id: string) => Promise<unknown>) {}
 
   add(id: string): void {
     if (this.waiting.has(id)) return;
     this.waiting.add(id);
-    this.order.push(id);
+    if (!this.inFlight.has(id)) this.order.push(id);
     this.flow();
   }
 
   private flow(): void {
-    while (this.inFlight < IN_FLIGHT_MAX) {
+    while (this.inFlight.size < IN_FLIGHT_MAX) {
       const id = this.order.pop();
       if (id === undefined) return;
       this.waiting.delete(id);
-      this.inFlight += 1;
+      this.inFlight.add(id);
 
       const done = (): void => {
-        this.inFlight -= 1;
+        this.inFlight.delete(id);
+        if (this.waiting.has(id)) this.order.push(id);
         this.flow();
       };
       this.request(id).then(done, done);

@@ -116,7 +116,7 @@ export class Model {
     const context = contextOf(user, host, this.link, events, storage);
     this.context = context;
 
-    const conversations = new ConversationList(context, (conversation, isRevised) => this.updated(conversation, isRevised));
+    const conversations = new ConversationList(context, (...news) => this.updated(...news), (id) => this.threads.refresh(id));
     this.conversations = conversations;
     this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)), () => this.cache.touch());
     this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate), (row) => this.changes.holdsUp(row));
@@ -317,7 +317,7 @@ export class Model {
     if (typing !== undefined && typing.user !== this.context.user) this.typing.wrote(typing.conversation, typing.user, typing.typing ?? false);
     if (presence !== undefined) this.roster.saw(presence.presences ?? []);
     if (profileChanged !== undefined) this.sync.soon();
-    if (membersChanged !== undefined) this.membersChanged(membersChanged.group, membersChanged.left ?? []);
+    if (membersChanged !== undefined) this.membersChanged(membersChanged.group, membersChanged.joined ?? [], membersChanged.left ?? []);
     if (groupChanged !== undefined) this.regroup(groupChanged.group);
     if (groupChanged?.part === "GROUP_PART_INFO" || groupChanged?.part === "GROUP_PART_DISMISSED") this.conversations.stale.add(`g:${groupChanged.group}`);
     if (live !== undefined) this.live.saw(live);
@@ -391,23 +391,26 @@ export class Model {
     if (conversation !== undefined) conversation.countsUnread ??= group?.kind !== "GROUP_KIND_MEETING";
   }
 
-  private membersChanged(group: string, left: string[]): void {
+  private membersChanged(group: string, joined: string[], left: string[]): void {
     const id = `g:${group}`;
     const conversation = this.conversations.all.get(id);
     for (const user of left) conversation?.forgetMember(user);
+    if (conversation !== undefined) conversation.departures += left.length;
+    if (conversation !== undefined && joined.length > 0 && this.conversations.open.has(id)) this.receipts.refetchCursors(conversation);
     // The count of members changes, and the user may be gone. A meeting or a community has no notice of that.
     if (conversation !== undefined && (this.conversations.open.has(id) || left.includes(this.context.user))) this.conversations.stale.add(id);
     this.regroup(group);
   }
 
   /** The server has described a conversation. */
-  private updated(conversation: Conversation, isRevised: boolean): void {
+  private updated(conversation: Conversation, isRevised: boolean, isNew: boolean): void {
     const { id, log } = conversation;
     this.history.watchTimes(conversation);
     this.arrivals.look(conversation);
     if (isRevised) this.threads.refresh(id);
 
     const isOpen = this.conversations.open.has(id);
+    if (isOpen && isNew && conversation.group !== undefined) this.receipts.stale.add(id);
     if (isOpen) this.history.catchUp(conversation).catch(ignore);
     else if (isRevised && (log !== undefined || this.context.storage.writesCache)) this.history.revised.add(id);
   }
@@ -431,6 +434,8 @@ export class Model {
     if (entity === "ENTITY_CONVERSATION" && gone === true) this.conversations.remove(id);
     if (entity === "ENTITY_THREAD" && thread !== undefined) {
       this.threads.saw(thread);
+      // The sync and a page of the list may have overtaken each other.
+      this.threads.refresh(id);
       this.conversations.stale.add(id);
     }
   }

@@ -10,6 +10,8 @@ import { expired, Log, type Message, readMessage, threadOf } from "./log.js";
 export const CURSORS_MAX = 500;
 /** Threads of one conversation whose cursors are kept. */
 const THREAD_CURSORS_MAX = 200;
+/** Hidden messages that are remembered, against responses and pushes from before their hiding. */
+const HIDDEN_MAX = 1_000;
 
 const NOTHING: OwnState = { read: 0, unread: 0, threadUnread: 0, mentioned: false, pinned: false, marks: 0, mutedUntil: 0, draft: "", listed: false };
 
@@ -54,6 +56,8 @@ export interface Thread {
 export interface Cursor {
   read: number;
   delivered: number;
+  /** The member joined too late to see the messages before this one. */
+  visibleFrom?: number;
 }
 
 /** The last message that the event `message` has passed. */
@@ -128,10 +132,15 @@ export class Conversation {
   isDescribed = false;
   /** Rises with each description, so that a response can tell whether it was overtaken. */
   descriptions = 0;
+  /** The same for the members whose leaving was pushed. */
+  departures = 0;
+  /** The newest message that is known to have been changed. A push of it that comes later has its old form. */
+  lastChanged = 0;
   private confirmedLast: Message | undefined;
   private readonly confirmedThreads = new Map<number, Thread>();
   /** By root, how far others have read a thread. */
   private readonly threadCursors = new Map<number, Map<string, number>>();
+  private readonly hidden = new Set<number>();
   private changes: WaitingChange[] = [];
 
   constructor(
@@ -173,14 +182,14 @@ export class Conversation {
   receipts(of: number | Message): { read: number; delivered: number } {
     const { seq, sender = this.me, thread }: Partial<Message> & { seq: number } = typeof of === "number" ? (this.find(of) ?? { seq: of }) : of;
     const readers = this.readers({ seq, sender, thread });
-    const received = [...this.cursors].filter(([user, { delivered }]) => user !== this.me && user !== sender && delivered >= seq);
+    const received = [...this.cursors].filter(([user, { delivered }]) => this.isRecipient(user, seq, sender) && delivered >= seq);
     return { read: readers.length, delivered: new Set([...readers, ...received.map(([user]) => user)]).size };
   }
 
   /** The members, apart from the user and its sender, who have read a message. A reply is read in its thread. */
   readers({ seq, sender, thread }: Pick<Message, "seq" | "sender" | "thread">): string[] {
     const cursors = thread === undefined ? [...this.cursors].map(([user, { read }]) => [user, read] as const) : [...(this.threadCursors.get(thread) ?? [])];
-    return cursors.filter(([user, read]) => user !== this.me && user !== sender && read >= seq).map(([user]) => user);
+    return cursors.filter(([user, read]) => this.isRecipient(user, seq, sender) && read >= seq).map(([user]) => user);
   }
 
   /** The messages with the user's waiting changes. */
@@ -192,6 +201,11 @@ export class Conversation {
   /** A message as the server has it, if it is in memory. */
   find(seq: number): Message | undefined {
     return this.confirmedLast?.seq === seq ? this.confirmedLast : (this.log?.find(seq) ?? this.confirmedThreads.get(seq)?.message);
+  }
+
+  /** False for a message that has gone out of the user's sight, which a late response or push may still have. */
+  canSee(seq: number): boolean {
+    return seq >= this.first && !this.hidden.has(seq);
   }
 
   /** A time of the server's that the message with this `seq` is not later than. */
@@ -233,7 +247,7 @@ export class Conversation {
 
     this.head = head;
     this.at = long(wire.activeAt ?? wire.at);
-    const last = wire.last && readMessage(wire.last);
+    const last = wire.last !== undefined && this.canSee(long(wire.last.seq)) ? readMessage(wire.last) : undefined;
     const known = this.confirmedLast;
     if (last === undefined || last.seq !== known?.seq || last.revision >= known.revision) this.confirmedLast = last;
 
@@ -264,7 +278,16 @@ export class Conversation {
   changed(message: Message): void {
     this.editCopies((old) => (old.seq === message.seq && old.revision <= message.revision ? message : old));
     this.revision = Math.max(this.revision, message.revision);
+    if (message.revision > 0) this.lastChanged = Math.max(this.lastChanged, message.seq);
     this.log?.change(message);
+  }
+
+  /** Takes a message away that the user has deleted for the user alone. */
+  hide(seq: number): void {
+    const [oldest = seq] = this.hidden.add(seq);
+    if (this.hidden.size > HIDDEN_MAX) this.hidden.delete(oldest);
+    this.editCopies((message) => (message.seq === seq ? undefined : message));
+    this.log?.hide(seq);
   }
 
   /** Changes the copies of single messages that lie outside the log. `undefined` removes one. */
@@ -309,11 +332,12 @@ export class Conversation {
 
   /** Forgets what the server has said of it, so that `update` may go back. */
   rewind(): void {
-    Object.assign(this, { head: 0, first: 1, revision: 0, delivered: 0, isDescribed: false });
+    Object.assign(this, { head: 0, first: 1, revision: 0, delivered: 0, lastChanged: 0, isDescribed: false });
     this.confirmedLast = undefined;
     this.cursors.clear();
     this.threadCursors.clear();
     this.confirmedThreads.clear();
+    this.hidden.clear();
     this.confirm(NOTHING);
   }
 
@@ -342,9 +366,11 @@ export class Conversation {
   cursor(user: string, cursor: Cursor): void {
     const known = this.cursors.get(user);
     if (known === undefined && this.cursors.size >= CURSORS_MAX) return;
+    const visibleFrom = cursor.visibleFrom ?? known?.visibleFrom;
     this.cursors.set(user, {
       read: Math.max(known?.read ?? 0, cursor.read),
       delivered: Math.max(known?.delivered ?? 0, cursor.delivered, cursor.read),
+      ...(visibleFrom !== undefined && visibleFrom > 0 && { visibleFrom }),
     });
   }
 
@@ -364,6 +390,11 @@ export class Conversation {
   forgetMember(user: string): void {
     this.cursors.delete(user);
     for (const cursors of this.threadCursors.values()) cursors.delete(user);
+  }
+
+  /** Whether a member counts in the receipts of a message. */
+  private isRecipient(user: string, seq: number, sender: string): boolean {
+    return user !== this.me && user !== sender && (this.cursors.get(user)?.visibleFrom ?? 0) <= seq;
   }
 
   /** Sets the public fields: the server's state, with the waiting changes. */

@@ -30,10 +30,14 @@ export class ConversationList {
   /** Empty conversations that were only looked at, or that were left. They keep their identity in case they begin. */
   private readonly blanks = new Map<string, Conversation>();
 
-  /** `updated` is called with a conversation that the server has described, and says whether it has new revisions. */
+  /**
+   * `updated` is called with a conversation that the server has described, and says whether it has new revisions, and
+   * whether that is its first description. `threadsChanged` is called when its list of threads may be another.
+   */
   constructor(
     private readonly context: Context,
-    private readonly updated: (conversation: Conversation, isRevised: boolean) => void,
+    private readonly updated: (conversation: Conversation, isRevised: boolean, isNew: boolean) => void,
+    readonly threadsChanged: (id: string) => void,
   ) {
     const rowOf = (id: string): ConversationRow | undefined => {
       const conversation = this.all.get(id);
@@ -94,7 +98,7 @@ export class ConversationList {
   /** Takes what the server says of a conversation. It emits no event, since a page has many. */
   update(wire: WireConversation): void {
     const conversation = this.get(wire.id);
-    const { first, revision } = conversation;
+    const { first, revision, isDescribed } = conversation;
 
     // An older server does not say which conversations count, but a count shows it.
     if (this.context.level() >= LEVEL_KEYS) conversation.countsUnread = wire.noUnread !== true;
@@ -105,7 +109,7 @@ export class ConversationList {
     if (!conversation.update(wire) || seesMore) this.stale.add(wire.id);
     if (conversation.first > first) this.trim(wire.id, conversation.first);
     this.table.touch(wire.id);
-    this.updated(conversation, conversation.revision > revision);
+    this.updated(conversation, conversation.revision > revision, !isDescribed);
   }
 
   /** Erases the messages before `first`. */
@@ -116,6 +120,7 @@ export class ConversationList {
 
     conversation.log?.trim(first);
     this.context.archive.trim(id, first);
+    this.threadsChanged(id);
     if (conversation.log !== undefined) this.context.events.emit("messages", id);
   }
 
@@ -125,8 +130,8 @@ export class ConversationList {
     const conversation = this.all.get(id);
     if (conversation === undefined) return;
 
-    conversation.editCopies((message) => (message.seq === seq ? undefined : message));
-    conversation.log?.hide(seq);
+    conversation.hide(seq);
+    this.threadsChanged(id);
     this.recount(id);
     this.changed(id);
   }

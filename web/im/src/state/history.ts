@@ -124,6 +124,13 @@ export class History {
   /** Takes a message that was pushed or acknowledged. Call it before the conversation counts it. */
   offer(conversation: Conversation, message: Message): void {
     const { id, log } = conversation;
+    // A response has overtaken it, so it is pulled as it is now.
+    if (!conversation.canSee(message.seq) || message.seq <= conversation.lastChanged) {
+      if (message.seq > conversation.head) this.conversations.stale.add(id);
+      this.gap(conversation);
+      return;
+    }
+
     const offered = log?.offer(message);
     if (offered === "ahead") this.gap(conversation);
     log?.shorten(LOG_MAX);
@@ -221,7 +228,10 @@ export class History {
       const messages = (page.messages ?? []).map(readMessage);
       const revision = long(page.revision);
 
+      // A description would no longer count as revised.
+      const isAhead = messages.some((message) => message.revision > conversation.revision);
       for (const message of messages) conversation.changed(message);
+      if (isAhead) this.conversations.threadsChanged(id);
       archive.change(id, messages, { low: after, high: revision });
       const { log } = conversation;
       if (log !== undefined && log.revision >= after) log.revision = Math.max(log.revision, revision);
@@ -283,6 +293,7 @@ export class History {
       if (log !== conversation.log || log.isDetached) return;
 
       log.extend(page.messages, page.high);
+      log.revision = Math.min(log.revision, page.revision);
       log.shorten(LOG_MAX);
       this.conversations.changed(id);
       if (page.isLast) break;
@@ -317,7 +328,7 @@ export class History {
     if (long(response.first) > conversation.first) this.conversations.trim(id, long(response.first));
 
     const { first } = conversation;
-    const visible = (response.messages ?? []).map(readMessage).filter(({ seq }) => seq >= first);
+    const visible = (response.messages ?? []).map(readMessage).filter(({ seq }) => conversation.canSee(seq));
     const messages = this.unexpired(id, visible).sort((a, b) => a.seq - b.seq);
     const page = { low: Math.min(Math.max(low, first), high + 1), high, messages, revision: long(response.revision) };
     this.context.archive.add(id, page);

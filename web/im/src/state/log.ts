@@ -181,12 +181,16 @@ export class Log {
   /** Takes away what lies before `first`. */
   trim(first: number): void {
     this.edit((messages) => messages.filter(({ seq }) => seq >= first));
+    for (const seq of this.ahead.keys()) {
+      if (seq < first) this.ahead.delete(seq);
+    }
     this.low = Math.max(this.low, Math.min(first, this.high + 1));
   }
 
   /** Takes single messages away. */
   hide(seq: number): void {
     this.edit((messages) => messages.filter((message) => message.seq !== seq));
+    this.ahead.delete(seq);
   }
 
   /** Keeps only the newest `count`. */

@@ -10,6 +10,8 @@ import type { ConversationList } from "./conversation_list.js";
 
 /** Delivery receipts go out at most this often. */
 const RECEIPT_EVERY_MS = 1_000;
+/** While members come and go, their cursors are fetched at most this often. */
+const CURSORS_EVERY_MS = 5_000;
 /** The conversations of one `deliveredMany`, and the cursors of one page. */
 const BATCH_MAX = 100;
 
@@ -41,24 +43,35 @@ export class Receipts {
     if (head > read) this.changes.note(id, { kind: "read", seq: head, from: confirmed.read, count: confirmed.unread });
   }
 
+  /** The members of an open group have changed, and no receipt tells of their cursors. */
+  refetchCursors({ id, members }: Conversation): void {
+    if (members <= CURSORS_MAX) this.pacer.run(`cursors ${id}`, CURSORS_EVERY_MS, () => this.stale.add(id));
+  }
+
   /** Fetches how far the others have come. */
   async fetchCursors(conversation: Conversation): Promise<void> {
-    const { id, cursors, head } = conversation;
-    if (head === 0) return;
+    const { id, cursors, exists, departures } = conversation;
+    if (!exists) return;
     const left = new Set(cursors.keys());
+    let members = 0;
 
     let after = "";
     for (let count = 0; count < CURSORS_MAX && (count === 0 || after !== ""); count += BATCH_MAX) {
       const page = await this.context.request("cursorsGet", { conversation: id, after, limit: BATCH_MAX });
-      for (const { user, read, delivered } of page.cursors ?? []) {
+      for (const { user, read, delivered, visibleFrom } of page.cursors ?? []) {
         left.delete(user);
-        if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered) });
+        members += 1;
+        if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered), visibleFrom: long(visibleFrom) });
       }
       // In a group that is too large for receipts, the first page will do.
       after = page.next ?? "";
       if (conversation.members > CURSORS_MAX) break;
     }
+    // The response may have a member who has left since.
+    if (departures !== conversation.departures) this.refetchCursors(conversation);
     for (const user of after === "" ? left : []) conversation.forgetMember(user);
+    // Members come and go unnoticed while a group is not open.
+    if (conversation.group !== undefined && members !== conversation.members) this.conversations.stale.add(id);
     this.conversations.changed(id);
   }
 

@@ -20,6 +20,10 @@ export class Threads {
   /** The watched conversations, each with the cursor of its next page: empty after the last. */
   private readonly watched = new Map<string, string | undefined>();
   private readonly stale = new Backlog((id) => this.fetch(id, ""));
+  /** By conversation, the thread that was opened last. */
+  private readonly opened = new Map<string, number>();
+  /** Rises with each page of a list. */
+  private pages = 0;
 
   constructor(
     private readonly context: Context,
@@ -58,6 +62,7 @@ export class Threads {
 
   /** Adds a page of earlier replies to `timeline(root)` of an entered conversation; false when there are no more. */
   async older(id: string, root: number): Promise<boolean> {
+    this.opened.set(id, root);
     const hasMore = await this.pullOlder(id, root);
     // It is not worth a failure: until it comes, the replies look unread.
     this.fetchReceipts(id, root).catch(ignore);
@@ -94,6 +99,10 @@ export class Threads {
   /** Pushes may have been missed, such as the receipts of replies. */
   refreshAll(): void {
     for (const id of this.watched.keys()) this.refresh(id);
+    for (const [id, root] of this.opened) {
+      if (this.conversations.open.has(id)) this.fetchReceipts(id, root).catch(ignore);
+      else this.opened.delete(id);
+    }
   }
 
   /** Takes what the server says of a thread. */
@@ -103,7 +112,7 @@ export class Threads {
 
     conversation.sawThread({
       root: long(root),
-      message: message && this.history.unexpired(id, [readMessage(message)])[0],
+      message: message !== undefined && conversation.canSee(long(root)) ? this.history.unexpired(id, [readMessage(message)])[0] : undefined,
       replies: summary?.replies ?? 0,
       lastSeq: long(summary?.lastSeq),
       read: long(read),
@@ -113,7 +122,10 @@ export class Threads {
   }
 
   async fetchOne(id: string, root: number): Promise<void> {
+    const { pages } = this;
     this.saw(await this.context.request("threadGet", { conversation: id, root: String(root) }));
+    // A list that came meanwhile may have been newer.
+    if (pages !== this.pages) this.refresh(id);
     this.context.events.emit("messages", id);
   }
 
@@ -132,7 +144,8 @@ export class Threads {
   }
 
   private async pullOlder(id: string, root: number): Promise<boolean> {
-    const { log } = this.conversations.peek(id);
+    const conversation = this.conversations.peek(id);
+    const { log } = conversation;
     if (log === undefined) return false;
     const earlier = log.earlierReplies.get(root);
     const low = Math.min(log.low, earlier?.low ?? log.low);
@@ -142,7 +155,7 @@ export class Threads {
     // Another call has added the same page.
     if (log.earlierReplies.get(root) !== earlier) return page.next !== undefined;
 
-    const fetched = this.history.unexpired(id, (page.messages ?? []).map(readMessage).reverse());
+    const fetched = this.history.unexpired(id, (page.messages ?? []).map(readMessage).filter(({ seq }) => conversation.canSee(seq)).reverse());
     const messages = [...fetched, ...(earlier?.messages.filter(({ seq }) => seq >= low) ?? [])];
     log.earlierReplies.set(root, { low: page.next === undefined ? root + 1 : long(page.next) + 1, messages });
     this.context.events.emit("messages", id);
@@ -154,6 +167,7 @@ export class Threads {
     if (this.watched.has(id) && after === (this.watched.get(id) ?? "")) this.watched.set(id, page.next ?? "");
 
     const { threads = [], next = "" } = page;
+    this.pages += 1;
     if (after === "") {
       // A thread leaves the list with its last reply. The first page has all whose newest reply is as late as its own.
       const low = next === "" ? 1 : long(threads.at(-1)?.summary?.lastSeq);
