@@ -6,7 +6,23 @@ use crate::{Action, Chat, DeviceName, Fault, Stage, Step, server::NODES};
 
 const DEVICES: [DeviceName; 4] = ["ada/phone", "bob/phone", "ada/laptop", "cy/phone"];
 const CHATS: [Chat; 3] = ["c:ada:bob", "g:team", "g:open"];
-const USERS: [&str; 3] = ["ada", "bob", "cy"];
+pub(crate) const USERS: [&str; 3] = ["ada", "bob", "cy"];
+
+/// Every script has the first two, and so both kinds of client.
+const MIXED_DEVICES: [DeviceName; 5] =
+    ["ada/browser", "bob/phone", "bob/browser", "ada/phone", "cy/browser"];
+/// Every kind of conversation. The first three exist in all runs, and the last is cy's private one.
+pub(crate) const ALL_CHATS: [Chat; 8] = [
+    "c:ada:bob",
+    "g:team",
+    "g:open",
+    "g:public",
+    "g:meeting",
+    "g:channel",
+    "g:private-channel",
+    "c:ada:cy",
+];
+const HOUR_MS: u64 = 3_600_000;
 
 /// A script with this many actions and faults after its opening. Short ones find more, since later
 /// traffic repairs much.
@@ -15,12 +31,30 @@ const USERS: [&str; 3] = ["ada", "bob", "cy"];
 /// that these meet often (Groce et al., "Swarm Testing", ISSTA 2012).
 #[must_use]
 pub fn generate(seed: u64, length: usize) -> Vec<Step> {
+    Generator::new(seed).script(length)
+}
+
+/// As [`generate`], for the TypeScript client beside the Rust core, with every kind of
+/// conversation, changing members, wrong clocks, and short, long and foreign tokens.
+#[must_use]
+pub fn generate_mixed(seed: u64, length: usize) -> Vec<Step> {
     let mut generator = Generator::new(seed);
-    let mut script = generator.opening();
-    for _ in 0..length {
-        script.push(generator.step());
-        script.push(Step::Wait(generator.duration()));
-    }
+    let random = &mut generator.random;
+    let devices = pick(random, &[2, 2, 2, 2, 3, 3, 4, 5]);
+    generator.devices = MIXED_DEVICES.into_iter().take(devices).collect();
+    generator.mixed_kinds = random.random::<u32>() & random.random::<u32>();
+
+    // Consecutive seeds go through all kinds of conversation.
+    let [kinds @ .., _] = &ALL_CHATS;
+    let first = kinds.iter().cycle().nth(usize::try_from(seed % kinds.len() as u64).unwrap_or(0));
+    let second = random.random_ratio(1, 3).then(|| pick(random, kinds));
+    generator.chats = first.copied().into_iter().chain(second).collect();
+    generator.chats.dedup();
+
+    let missing = generator.chats.iter().filter(|chat| !CHATS.contains(chat));
+    let mut script: Vec<Step> = missing.map(|chat| Step::Create(chat)).collect();
+    script.extend(generator.mixed_opening());
+    script.extend(generator.script(length));
     script
 }
 
@@ -30,6 +64,8 @@ struct Generator {
     chats: Vec<Chat>,
     /// One bit for each kind of step that may occur.
     kinds: u64,
+    /// The same for the steps that only mixed scripts have.
+    mixed_kinds: u32,
 }
 
 impl Generator {
@@ -41,7 +77,16 @@ impl Generator {
         // One kind is always there.
         let kinds =
             (random.random::<u64>() & random.random::<u64>()) | (1 << random.random_range(0..32));
-        Self { kinds, random, devices, chats }
+        Self { kinds, mixed_kinds: 0, random, devices, chats }
+    }
+
+    fn script(&mut self, length: usize) -> Vec<Step> {
+        let mut script = self.opening();
+        for _ in 0..length {
+            script.push(self.step());
+            script.push(Step::Wait(self.duration()));
+        }
+        script
     }
 
     /// Gives most seeds some history, open views and slow nodes to begin with.
@@ -73,10 +118,25 @@ impl Generator {
         script
     }
 
+    /// Most seeds begin with a thread, and with devices that show it or show nothing.
+    fn mixed_opening(&mut self) -> Vec<Step> {
+        let mut script = Vec::new();
+        for action in [Action::Send, Action::Send, |chat| Action::Reply(chat, 0)] {
+            let (device, chat) = self.place();
+            script.extend([Step::Act(device, action(chat)), Step::Wait(300)]);
+        }
+        for _ in 0..self.random.random_range(0..2 * self.devices.len()) {
+            let (device, chat) = self.place();
+            let views = [Action::Open(chat), Action::ListThreads(chat)];
+            script.extend(views.map(|view| Step::Act(device, view)));
+        }
+        script
+    }
+
     fn place(&mut self) -> (DeviceName, Chat) {
         let device = pick(&mut self.random, &self.devices);
         match pick(&mut self.random, &self.chats) {
-            "c:ada:bob" if device == "cy/phone" => (device, "c:ada:cy"),
+            "c:ada:bob" if device.starts_with("cy/") => (device, "c:ada:cy"),
             chat => (device, chat),
         }
     }
@@ -85,6 +145,10 @@ impl Generator {
         let (device, chat) = self.place();
         if self.random.random_ratio(1, 8) {
             return Step::Act(device, Action::Send(chat));
+        }
+
+        if self.mixed_kinds != 0 && self.random.random_ratio(1, 4) {
+            return self.everyday_step(device, chat);
         }
 
         let actions = self.actions(chat).into_iter().map(|action| Step::Act(device, action));
@@ -100,8 +164,65 @@ impl Generator {
         let all = actions.chain(faults).chain(self.server_steps(chat)).chain(later);
 
         let allowed = all.enumerate().filter(|(kind, _)| (self.kinds >> kind) & 1 == 1);
-        let allowed: Vec<Step> = allowed.map(|(_, step)| step).collect();
+        let mut allowed: Vec<Step> = allowed.map(|(_, step)| step).collect();
+        if self.mixed_kinds != 0 {
+            let mixed = self.mixed_steps(device, chat).into_iter().enumerate();
+            let mixed = mixed.filter(|(kind, _)| (self.mixed_kinds >> kind) & 1 == 1);
+            allowed.extend(mixed.map(|(_, step)| step));
+        }
         pick(&mut self.random, &allowed)
+    }
+
+    /// What gives the rarer steps something to act on, and a device something to miss.
+    fn everyday_step(&mut self, device: DeviceName, chat: Chat) -> Step {
+        let steps = [
+            Step::Act(device, Action::Reply(chat, 0)),
+            Step::Act(device, Action::Reply(chat, 1)),
+            Step::Act(device, Action::Mention(chat, "ada")),
+            Step::Act(device, Action::Read(chat, 0)),
+            Step::Act(device, Action::ReadThread(chat, 0)),
+            Step::Act(device, Action::React(chat, 0)),
+            Step::Fail(device, Fault::Cut(5_000)),
+            Step::Fail(device, Fault::Move),
+        ];
+        pick(&mut self.random, &steps)
+    }
+
+    fn mixed_steps(&mut self, device: DeviceName, chat: Chat) -> Vec<Step> {
+        let random = &mut self.random;
+        let user = pick(random, &["ada", "ada", "bob"]);
+        let on = random.random_ratio(2, 3);
+        // A channel has the members of its community.
+        let group = if chat == "g:channel" { "g:open" } else { chat };
+        let ahead_ms = pick(random, &[-48, -2, 2, 48]) * HOUR_MS.cast_signed();
+        // Timers overflow after 24 days.
+        let life_ms = pick(random, &[12_000, 40_000, 30 * 24 * HOUR_MS]);
+
+        let actions = [
+            Action::SendQuietly(chat),
+            Action::Mention(chat, user),
+            Action::MentionInReply(chat, user),
+            Action::Follow(chat, 0, on),
+            Action::PinConversation(chat, on),
+            Action::Mute(chat, pick(random, &[3_000, HOUR_MS])),
+            Action::Read(chat, 0),
+            Action::Join(group),
+            Action::Leave(group),
+        ];
+        let faults = [
+            Fault::SkewClock(ahead_ms),
+            Fault::TokenLife(life_ms),
+            Fault::ForeignToken,
+            Fault::Kill(100),
+        ];
+        // Nothing follows a dismissal, so it is rare.
+        let end =
+            if random.random_ratio(1, 4) { Step::Dismiss(chat) } else { Step::Admit(group, user) };
+
+        let actions = actions.into_iter().map(|action| Step::Act(device, action));
+        let faults = faults.into_iter().map(|fault| Step::Fail(device, fault));
+        let owner = [Step::Admit(group, user), Step::Remove(group, user), end];
+        actions.chain(faults).chain(owner).collect()
     }
 
     fn actions(&mut self, chat: Chat) -> Vec<Action> {

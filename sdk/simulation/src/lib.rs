@@ -5,8 +5,9 @@
 //! end, and the run goes on until the clients are quiet.
 //!
 //! # What is real
-//! The client's core and its SQLite store; the protobuf frames; the server's parsing of requests,
-//! its state machine and queries, its hub, and its send queues and resume buffers.
+//! The Rust core and its SQLite store; the TypeScript client, in a Node.js process; the frames in
+//! protobuf and JSON; the server's parsing of requests, its state machine and queries, its hub, and
+//! its send queues and resume buffers.
 //!
 //! # What is modelled
 //! The client's driver, with its tokens and uploads; the network; the server's socket loop; and
@@ -20,13 +21,16 @@
 //! - Each message that the outbox accepted is on the server once and in order, or shown as refused.
 //! - Each change that the outbox accepted reaches the server, and no request has its effect twice.
 //! - In the end, the clients are quiet and their views equal the server's answers.
+//! - No request is made with another user's token, and tokens are renewed neither early nor late.
 //! - A search on a device finds no text that the server no longer shows to its user.
 //!
 //! Codemap: `script` and `generate` what happens; `world` a run; `agenda` and `event` its time;
-//! `device` and `server` the two sides; `environment` what devices share; `ledger` what users were
-//! promised; `checks` and `violation` the oracles; `shrink` shorter scripts.
+//! `device`, `browser` and `server` the sides; `surroundings` a device's clock and tokens;
+//! `environment` what devices share; `ledger` what users were promised; `checks` and `violation`
+//! the oracles; `shrink` shorter scripts.
 
 mod agenda;
+mod browser;
 mod checks;
 mod device;
 mod environment;
@@ -36,12 +40,13 @@ mod ledger;
 mod script;
 mod server;
 mod shrink;
+mod surroundings;
 mod violation;
 mod world;
 
 pub use crate::{
     environment::RunOptions,
-    generate::generate,
+    generate::{generate, generate_mixed},
     script::{Action, Chat, Defect, DeviceName, Fault, Nth, Stage, Step},
     shrink::shrink,
     violation::{Rule, Violation},

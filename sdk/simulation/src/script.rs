@@ -1,12 +1,18 @@
 //! Everything that happens in a run. A script's `Debug` text is Rust, so it can become a test.
 
-/// `USER/NAME`. A device is installed when a step first names it.
+/// `USER/NAME`. A device is installed when a step first names it. `USER/browser` runs the
+/// TypeScript client, and all others the Rust core.
 pub type DeviceName = &'static str;
 /// The id of a conversation.
 pub type Chat = &'static str;
 /// A message by its place in the device's timeline, 0 being the newest. An action on a message that
 /// the device does not have is left out.
 pub type Nth = usize;
+
+/// Whether a device runs the TypeScript client.
+pub(crate) fn is_browser(name: DeviceName) -> bool {
+    name.ends_with("/browser")
+}
 
 /// One thing that happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,6 +27,14 @@ pub enum Step {
     Lag(usize, Stage, u64),
     /// The back end sends this many messages at once, in the name of `cy`.
     Burst(Chat, usize),
+    /// `cy` creates `g:public`, `g:meeting`, or in `g:open` `g:channel` or `g:private-channel`.
+    Create(Chat),
+    /// `cy` brings a user into a group.
+    Admit(Chat, &'static str),
+    /// `cy` removes a user from a group.
+    Remove(Chat, &'static str),
+    /// `cy` dismisses a group.
+    Dismiss(Chat),
     /// Retention removes all messages that are older than this many milliseconds.
     Trim(u64),
     /// A device gets a defect, which the checks must find.
@@ -38,8 +52,12 @@ pub enum Action {
     SendExpiring(Chat, u64),
     /// Sends a text that mentions a user.
     Mention(Chat, &'static str),
+    /// Sends a text that does not count as unread.
+    SendQuietly(Chat),
     /// Replies in the thread of a message.
     Reply(Chat, Nth),
+    /// Mentions a user in the thread of the newest message.
+    MentionInReply(Chat, &'static str),
     /// Has the server send a text after this many milliseconds.
     Schedule(Chat, u64),
     /// Sends the newest failed message again.
@@ -64,12 +82,20 @@ pub enum Action {
     Read(Chat, Nth),
     /// Reads the thread of one of the messages that have replies.
     ReadThread(Chat, Nth),
+    /// Follows the thread of one of the messages that have replies, or stops following it.
+    Follow(Chat, Nth, bool),
+    /// Pins the conversation to the top of the list, or unpins it.
+    PinConversation(Chat, bool),
+    /// Mutes the conversation for this many milliseconds.
+    Mute(Chat, u64),
     /// Writes a draft.
     WriteDraft(Chat),
     /// Clears the history.
     Clear(Chat),
     /// Takes the conversation off the list.
     Unlist(Chat),
+    /// Joins a group.
+    Join(Chat),
     /// Leaves a group.
     Leave(Chat),
     /// Invites a user to a group.
@@ -90,6 +116,24 @@ pub enum Action {
     ListThreads(Chat),
     /// Closes all views of a conversation.
     Close(Chat),
+}
+
+impl Action {
+    /// Whether the user writes a message.
+    pub(crate) const fn has_text(self) -> bool {
+        matches!(
+            self,
+            Self::Send(_)
+                | Self::SendFile(_)
+                | Self::SendExpiring(..)
+                | Self::SendQuietly(_)
+                | Self::Mention(..)
+                | Self::Reply(..)
+                | Self::MentionInReply(..)
+                | Self::Schedule(..)
+                | Self::Edit(..)
+        )
+    }
 }
 
 /// What goes wrong with a device. Durations are in milliseconds.
@@ -113,7 +157,7 @@ pub enum Fault {
     Latency(u64),
     /// The client does not read for a time, so its queue on the server fills.
     Stall(u64),
-    /// The next request is executed and not answered.
+    /// The next request is executed and not answered. A browser's socket goes deaf with that.
     LoseResponse,
     /// The next request is executed, and answered with `OutcomeUnknown`.
     Doubt,
@@ -121,6 +165,12 @@ pub enum Fault {
     RateLimit,
     /// The next sync is answered with `reset`.
     Reset,
+    /// The device wakes up without its socket, and with a clock that is this far ahead.
+    SkewClock(i64),
+    /// The socket is cut, and from now on tokens last this long.
+    TokenLife(u64),
+    /// The next token is another user's. The socket is cut unless it is soon renewed.
+    ForeignToken,
 }
 
 /// A stage of a node.

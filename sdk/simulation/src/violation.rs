@@ -17,6 +17,10 @@ pub enum Rule {
     ViewsEqual,
     /// In the end, no device has text that its user cannot see on the server.
     TextErased,
+    /// No request is made in the name of another user than the device's.
+    OwnUser,
+    /// A token is not renewed while most of its life is left.
+    RenewsInTime,
     /// No part returns an error that it should not.
     NoError,
 }

@@ -2,13 +2,20 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use sdk_core::pb::{self, client_frame::Body as Request};
+use sdk_core::{
+    ids,
+    pb::{self, client_frame::Body as Request},
+};
+use serde_json::json;
 
 use crate::{
-    Chat, DeviceName, Fault, Rule, Step, Violation, checks,
+    Chat, DeviceName, Fault, Rule, Step, Violation,
+    browser::Browser,
+    checks,
     device::{ALL, Device, text_send},
     environment::{Environment, RunOptions},
     event::Event,
+    script::is_browser,
 };
 
 /// Clients have settled when they ask nothing for this long, which exceeds the core's every pause.
@@ -31,7 +38,9 @@ pub struct Report {
 #[must_use]
 pub fn run(script: &[Step], options: RunOptions) -> Report {
     let mut world = match Environment::new(options) {
-        Ok(environment) => World { environment, devices: BTreeMap::new() },
+        Ok(environment) => {
+            World { environment, devices: BTreeMap::new(), browsers: BTreeMap::new() }
+        }
         Err(violation) => return Report { result: Err(violation), outputs: 0, trace: Vec::new() },
     };
 
@@ -42,6 +51,7 @@ pub fn run(script: &[Step], options: RunOptions) -> Report {
 struct World {
     environment: Environment,
     devices: BTreeMap<DeviceName, Device>,
+    browsers: BTreeMap<DeviceName, Browser>,
 }
 
 impl World {
@@ -49,6 +59,12 @@ impl World {
         self.environment.trace(|| format!("{step:?}"));
         match step {
             Step::Wait(duration_ms) => self.wait(duration_ms),
+            Step::Act(name, action) if is_browser(name) => {
+                self.in_browser(name, |browser, outside| browser.act(outside, action))
+            }
+            Step::Fail(name, fault) if is_browser(name) => {
+                self.in_browser(name, |browser, outside| browser.inject(outside, fault))
+            }
             Step::Act(name, action) => self.on(name, |device, outside| device.act(outside, action)),
             Step::Fail(name, fault) => self.on(name, |device, outside| {
                 device.inject(outside, fault);
@@ -63,6 +79,22 @@ impl World {
                 Ok(())
             }
             Step::Burst(chat, count) => self.burst(chat, count),
+            Step::Create(chat) => self.as_owner(creation_of(chat)?),
+            Step::Admit(chat, user) => {
+                let users = vec![user.to_owned()];
+                self.as_owner(Request::GroupInvite(pb::GroupInvite {
+                    group: group_of(chat),
+                    users,
+                }))
+            }
+            Step::Remove(chat, user) => {
+                let users = vec![user.to_owned()];
+                let remove = pb::GroupRemove { group: group_of(chat), users, ..Default::default() };
+                self.as_owner(Request::GroupRemove(remove))
+            }
+            Step::Dismiss(chat) => {
+                self.as_owner(Request::GroupDismiss(pb::GroupDismiss { group: group_of(chat) }))
+            }
             Step::Trim(keep_ms) => {
                 self.environment.server.trim(&mut self.environment.agenda, keep_ms)
             }
@@ -87,6 +119,25 @@ impl World {
             .try_for_each(|timeline| checks::check_timeline(&self.environment, device, timeline))
     }
 
+    /// Does something with a browser, which is installed if it is new.
+    fn in_browser(
+        &mut self,
+        name: DeviceName,
+        work: impl FnOnce(&mut Browser, &mut Environment) -> Result<(), Violation>,
+    ) -> Result<(), Violation> {
+        let browser = match self.browsers.entry(name) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(Browser::install(&mut self.environment, name)?),
+        };
+        work(browser, &mut self.environment)
+    }
+
+    fn as_owner(&mut self, request: Request) -> Result<(), Violation> {
+        let Environment { agenda, server, .. } = &mut self.environment;
+        server.execute(agenda, &"cy".parse()?, request);
+        Ok(())
+    }
+
     fn burst(&mut self, chat: Chat, count: usize) -> Result<(), Violation> {
         let Environment { agenda, server, ledger, .. } = &mut self.environment;
         for _ in 0..count {
@@ -100,6 +151,9 @@ impl World {
         let until_ms = self.environment.agenda.now_ms + duration_ms;
         while let Some(event) = self.environment.agenda.next_until(until_ms) {
             match event {
+                Event::Device(name, event) if is_browser(name) => {
+                    self.in_browser(name, |browser, outside| browser.handle(outside, event))?;
+                }
                 Event::Device(name, event) => {
                     self.on(name, |device, outside| device.handle(outside, event))?;
                 }
@@ -119,7 +173,10 @@ impl World {
 
             let Environment { agenda, server, active_at_ms, .. } = &self.environment;
             let is_quiet = agenda.now_ms >= active_at_ms + QUIET_MS;
-            if is_quiet && self.devices.values().all(|device| device.is_synced(server)) {
+            if is_quiet
+                && self.devices.values().all(|device| device.is_synced(server))
+                && self.browsers.values().all(|browser| browser.is_synced(server))
+            {
                 return Ok(());
             }
         }
@@ -138,6 +195,9 @@ impl World {
         for name in self.devices.keys().copied().collect::<Vec<_>>() {
             self.on(name, open_everything)?;
         }
+        for browser in self.browsers.values_mut() {
+            browser.command(&mut self.environment, json!({ "kind": "openEverything" }))?;
+        }
         self.settle()?;
         self.check()?;
 
@@ -145,15 +205,53 @@ impl World {
         for device in self.devices.values_mut() {
             device.inject(&mut self.environment, Fault::Cut(0));
         }
+        // A browser's views come from its memory, so only a restart shows what it has stored.
+        for browser in self.browsers.values_mut() {
+            browser.inject(&mut self.environment, Fault::Kill(0))?;
+        }
         self.settle()?;
+        self.check_browsers(true)?;
         self.devices.values().try_for_each(|device| checks::check_titles(&self.environment, device))
     }
 
+    fn check_browsers(&self, has_titles: bool) -> Result<(), Violation> {
+        let check = |browser| checks::check_browser(&self.environment, browser, has_titles);
+        self.browsers.values().try_for_each(check)
+    }
+
     fn check(&self) -> Result<(), Violation> {
+        self.check_browsers(false)?;
         self.devices
             .values()
             .try_for_each(|device| checks::check_settled(&self.environment, device))
     }
+}
+
+/// The id of a conversation's group; empty, and so refused, if it is private.
+fn group_of(chat: Chat) -> String {
+    ids::group_of(chat).unwrap_or_default().to_owned()
+}
+
+fn creation_of(chat: Chat) -> Result<Request, Violation> {
+    let id = group_of(chat);
+    let name = id.to_uppercase();
+    let members = vec!["ada".to_owned(), "bob".to_owned()];
+
+    let kind = match chat {
+        "g:public" => pb::GroupKind::Public,
+        "g:meeting" => pb::GroupKind::Meeting,
+        "g:channel" | "g:private-channel" => {
+            let private = chat == "g:private-channel";
+            let members = if private { members } else { Vec::new() };
+            let group = "open".to_owned();
+            let create =
+                pb::ChannelCreate { group, id, name, private, members, ..Default::default() };
+            return Ok(Request::ChannelCreate(create));
+        }
+        _ => return Err(Rule::NoError.broken(format!("{chat} cannot be created"))),
+    };
+    let create = pb::GroupCreate { id, name, kind: kind.into(), members, ..Default::default() };
+    Ok(Request::GroupCreate(create))
 }
 
 /// Opens the whole history of every listed conversation, and all its threads.

@@ -11,9 +11,13 @@ use crate::{
 /// The files of the workspace that can change how every crate is compiled or linted.
 const WORKSPACE_FILES: &[&str] =
     &["Cargo.toml", "Cargo.lock", "clippy.toml", "rustfmt.toml", ".cargo/"];
-/// Files outside a crate that its tests read, and that crate.
-const READ_BY_CRATES: &[(&str, &str)] =
-    &[("docs/reference/keys.md", "stoa"), ("tests/harness/push/decrypt.mjs", "notify-providers")];
+/// Files and folders outside a crate that its tests read, and that crate.
+const READ_BY_CRATES: &[(&str, &str)] = &[
+    ("docs/reference/keys.md", "stoa"),
+    ("tests/harness/push/decrypt.mjs", "notify-providers"),
+    ("web/im/src/", "sdk-simulation"),
+    ("web/im/tests/simulated/", "sdk-simulation"),
+];
 /// The bundler's output. Its sources in `web/` say which parts have changed.
 const BUILT_PAGES: &str = "gateway/pages/";
 /// What the checks of released versions read, beside the program's own sources.
@@ -127,7 +131,7 @@ impl Selection {
             note(&mut self.steps, "features", path);
             return true;
         }
-        if let Some((_, reader)) = READ_BY_CRATES.iter().find(|(file, _)| *file == path) {
+        if let Some((_, reader)) = READ_BY_CRATES.iter().find(|(read, _)| path.starts_with(read)) {
             self.crates.insert((*reader).to_owned());
             return true;
         }

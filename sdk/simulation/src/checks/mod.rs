@@ -1,5 +1,6 @@
 //! The oracles. They read the server through its queries, and a device through its views.
 
+mod browser;
 mod sends;
 mod truth;
 mod views;
@@ -8,7 +9,9 @@ use std::collections::BTreeSet;
 
 use sdk_core::model::{Change, SendState, Timeline};
 
-pub(crate) use self::{truth::threads as server_threads, views::check_titles};
+pub(crate) use self::{
+    browser::check as check_browser, truth::threads as server_threads, views::check_titles,
+};
 use crate::{Rule, Violation, device::Device, environment::Environment};
 
 /// What holds of a timeline at any time.

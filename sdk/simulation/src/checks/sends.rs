@@ -5,14 +5,34 @@ use std::collections::BTreeMap;
 use sdk_core::{
     ids::Cmid,
     model::Content,
-    record::{ChangeOutcome, SendOutcome},
+    record::{ChangeOutcome, SendOutcome, Stored},
 };
 
 use super::truth;
-use crate::{Chat, Rule, Violation, device::Device, environment::Environment, ledger::Promise};
+use crate::{
+    Chat, DeviceName, Rule, Violation, device::Device, environment::Environment, ledger::Promise,
+};
 
 pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violation> {
     let name = device.name;
+    let Stored { outgoing, changes, .. } = device.store.load()?;
+
+    let waiting = outgoing.iter().find(|own| !matches!(own.outcome, Some(SendOutcome::Failed(_))));
+    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
+    let waiting = changes.iter().find(|own| !matches!(own.outcome, Some(ChangeOutcome::Failed(_))));
+    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
+
+    let failed: Vec<Vec<u8>> = outgoing.into_iter().map(|record| record.cmid).collect();
+    check_promises(outside, name, device.user, &failed)
+}
+
+/// `failed` has the `cmid` of each message that the device shows as refused.
+pub(super) fn check_promises(
+    outside: &Environment,
+    name: DeviceName,
+    user: &str,
+    failed: &[Vec<u8>],
+) -> Result<(), Violation> {
     let promises = outside.ledger.promises.iter().filter(|(own, _)| *own == name);
     let promises: Vec<&Promise> = promises.map(|(_, promise)| promise).collect();
     let is_discarded = |cmid: &Cmid| {
@@ -26,16 +46,12 @@ pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violat
         stored.entry((chat, word)).or_default().push(message.seq);
     }
 
-    let outbox = device.store.load()?.outgoing;
-    let waiting = outbox.iter().find(|own| !matches!(own.outcome, Some(SendOutcome::Failed(_))));
-    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
-
-    check_changes(outside, device, &promises)?;
+    check_changes(outside, name, &promises)?;
 
     let mut newest: BTreeMap<Chat, u64> = BTreeMap::new();
     for promise in &promises {
         if let Promise::Read { chat, seq } = promise {
-            let state = truth::conversation(outside, device.user, chat)?;
+            let state = truth::conversation(outside, user, chat)?;
             let is_read = state.is_none_or(|state| state.read >= *seq);
             Rule::NothingLost.check(is_read, || format!("{name} read {chat} up to {seq}"))?;
         }
@@ -48,7 +64,7 @@ pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violat
             continue;
         }
 
-        let is_shown_as_failed = outbox.iter().any(|record| record.cmid == cmid);
+        let is_shown_as_failed = failed.iter().any(|own| own == cmid);
         Rule::NothingLost.check(is_shown_as_failed || places.len() == 1, evidence)?;
         if let Some(seq) =
             places.first().filter(|_| !outside.ledger.refused.contains(cmid.as_slice()))
@@ -63,14 +79,9 @@ pub(super) fn check(outside: &Environment, device: &Device) -> Result<(), Violat
 /// Each change has reached the server, and no request has had its effect twice.
 fn check_changes(
     outside: &Environment,
-    device: &Device,
+    name: DeviceName,
     promises: &[&Promise],
 ) -> Result<(), Violation> {
-    let name = device.name;
-    let changes = device.store.load()?.changes;
-    let waiting = changes.iter().find(|own| !matches!(own.outcome, Some(ChangeOutcome::Failed(_))));
-    Rule::Settles.check(waiting.is_none(), || format!("the outbox of {name} holds {waiting:?}"))?;
-
     let effects = &outside.server.log.effects;
     let doubled = effects.iter().find(|(_, count)| **count > 1);
     Rule::NothingDoubled.check(doubled.is_none(), || format!("key and effects: {doubled:?}"))?;

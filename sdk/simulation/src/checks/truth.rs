@@ -65,15 +65,23 @@ pub(super) fn history(
     user: &str,
     id: &str,
 ) -> Result<Vec<Message>, Violation> {
+    let messages = stored_messages(outside, user, id)?.into_iter();
+    Ok(messages.filter_map(|message| Message::from_history(user, id, message)).collect())
+}
+
+/// The same as the server sends them, with those that are deleted or expired.
+pub(super) fn stored_messages(
+    outside: &Environment,
+    user: &str,
+    id: &str,
+) -> Result<Vec<pb::Message>, Violation> {
     let mut messages = Vec::new();
     let mut next = Some(1);
     while let Some(from) = next {
         let pull =
             pb::Pull { conversation: id.to_owned(), from, limit: PAGE, ..Default::default() };
         let Response::Messages(page) = ask(outside, user, Request::Pull(pull))? else { break };
-        messages.extend(
-            page.messages.into_iter().filter_map(|one| Message::from_history(user, id, one)),
-        );
+        messages.extend(page.messages);
         next = page.next;
     }
     Ok(messages)

@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fmt::Debug};
 
 use sdk_core::{
+    ids,
     model::{Content, Conversation, Message, ScheduledMessage, Thread, ThreadSummary},
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
@@ -33,7 +34,7 @@ pub(super) fn check_erased(outside: &Environment, device: &Device) -> Result<(),
 
 pub(super) fn check_lists(outside: &Environment, device: &Device) -> Result<(), Violation> {
     let user = device.user;
-    let list = device.store.conversations(ALL, outside.agenda.now().unix_ms)?;
+    let list = device.store.conversations(ALL, device.server_time_ms(outside))?;
 
     // A conversation that the server does not have is listed for its failed messages.
     let outbox = device.store.load()?.outgoing;
@@ -74,16 +75,20 @@ pub(super) fn check_lists(outside: &Environment, device: &Device) -> Result<(), 
 pub(super) fn check_screen(outside: &Environment, device: &Device) -> Result<(), Violation> {
     let user = device.user;
     for ((id, thread), view) in &device.screen.timelines {
+        let cleared = cleared_by_peer(outside, user, id)?;
         let threads = truth::threads(outside, user, id)?;
         let mut expected = truth::timeline(outside, user, id, *thread)?;
         for message in &mut expected {
             let own = threads.iter().find(|thread| Some(thread.root) == message.seq);
-            message.thread = own.cloned().map(ThreadSummary::from);
+            message.thread = own.cloned().map(|own| without_cleared(own.into(), cleared));
         }
         expected.drain(..expected.len().saturating_sub(view.count));
 
         let stored = view.shown.messages.iter().filter(|message| message.seq.is_some());
-        let shown: Vec<Message> = stored.cloned().map(without_name).collect();
+        let mut shown: Vec<Message> = stored.cloned().map(without_name).collect();
+        for message in &mut shown {
+            message.thread = message.thread.take().map(|own| without_cleared(own, cleared));
+        }
         compare(device, &format!("the timeline of {id}, thread {thread:?}"), &shown, &expected)?;
     }
 
@@ -104,12 +109,17 @@ pub(super) fn check_screen(outside: &Environment, device: &Device) -> Result<(),
     }
 
     for (id, list) in &device.screen.thread_lists {
-        let shown = list.threads.iter().cloned();
-        let shown =
-            shown.map(|thread| Thread { message: thread.message.map(without_details), ..thread });
+        let cleared = cleared_by_peer(outside, user, id)?;
+        let comparable = |Thread { root, message, summary }| Thread {
+            root,
+            message: message.map(without_details),
+            summary: without_cleared(summary, cleared),
+        };
+
+        let shown = list.threads.iter().cloned().map(comparable);
         let expected = truth::threads(outside, user, id)?.into_iter().map(|mut thread| {
             let root = thread.message.take().and_then(|root| Message::from_history(user, id, root));
-            Thread { root: thread.root, message: root.map(without_details), summary: thread.into() }
+            comparable(Thread { root: thread.root, message: root, summary: thread.into() })
         });
         let what = format!("the threads of {id}");
         compare(device, &what, &shown.collect::<Vec<_>>(), &expected.collect())?;
@@ -145,6 +155,19 @@ fn comparable(outside: &Environment, user: &str, conversation: Conversation) -> 
         last: conversation.last.map(without_details),
         ..conversation
     }
+}
+
+/// Up to where the peer of a private conversation no longer sees its messages.
+fn cleared_by_peer(outside: &Environment, user: &str, id: &str) -> Result<u64, Violation> {
+    let Some(peer) = ids::peer_of(user, id) else { return Ok(0) };
+    let state = truth::conversation(outside, peer, id)?;
+    Ok(state.map_or(0, |state| state.first_visible.saturating_sub(1)))
+}
+
+/// The server forgets how far a user has read the threads that the user has cleared, and tells
+/// nobody. A client that knew it is still right.
+fn without_cleared(summary: ThreadSummary, cleared: u64) -> ThreadSummary {
+    ThreadSummary { peer_read: summary.peer_read.max(cleared), ..summary }
 }
 
 /// The server does not announce the new name of a stranger.

@@ -3,7 +3,7 @@
 use sdk_core::{
     Draft, ThreadId,
     ids::{self, Cmid},
-    model::{Change, Content, EditOptions, Message, SendOptions, SendState, SettingsChange},
+    model::{Change, Content, EditOptions, Message, Mute, SendOptions, SendState, SettingsChange},
     pb::{self, client_frame::Body as Request},
 };
 
@@ -56,7 +56,7 @@ impl Device {
         let seq = target.as_ref().and_then(|message| message.seq);
         let cmid = target.and_then(|message| ids::parse_cmid(&message.id).ok());
 
-        let now = outside.agenda.now();
+        let now = self.surroundings.now(&outside.agenda);
         let Some(application) = &mut self.application else { return Ok(()) };
         let core = &mut application.core;
         if let Some(request) = request {
@@ -88,12 +88,11 @@ impl Device {
                 let thread = ThreadId { conversation: chat.to_owned(), root };
                 core.mark_thread_read(thread, None, self.store.thread(chat, root)?);
             }
-            (Action::WriteDraft(chat), ..) => {
-                let draft = Some(format!("draft {}", outside.agenda.unique()));
-                let change = SettingsChange { draft, ..SettingsChange::default() };
-                core.change_settings(new_cmid(&mut outside.agenda), chat, change)?;
-            }
             _ => {}
+        }
+
+        if let Some((chat, change)) = settings_of(&mut outside.agenda, action) {
+            core.change_settings(new_cmid(&mut outside.agenda), chat, change)?;
         }
         Ok(())
     }
@@ -118,7 +117,8 @@ impl Device {
         let seq = change.seq();
         let message_at = seq.map(|seq| self.store.message_time(chat, seq)).transpose()?.flatten();
 
-        application.core.change(outside.agenda.now(), key, chat, change, message_at)?;
+        let now = self.surroundings.now(&outside.agenda);
+        application.core.change(now, key, chat, change, message_at)?;
         application.promise = seq.map(|seq| Promise::Change { chat, seq, key, is_recall });
         Ok(())
     }
@@ -166,10 +166,13 @@ impl Device {
             Action::Edit(chat, nth) | Action::Recall(chat, nth) => {
                 self.find(chat, nth, |message| message.seq.is_some() && message.sender == self.user)
             }
+            Action::MentionInReply(chat, _) => self.find(chat, 0, |message| message.seq.is_some()),
             Action::BeginThread(chat, nth) => self.find(chat, nth, |message| {
                 message.seq.is_some() && message.options.thread.is_none()
             }),
-            Action::OpenThread(chat, nth) | Action::ReadThread(chat, nth) => {
+            Action::OpenThread(chat, nth)
+            | Action::ReadThread(chat, nth)
+            | Action::Follow(chat, nth, _) => {
                 self.find(chat, nth, |message| message.thread.is_some())
             }
             Action::Resend(chat) => {
@@ -199,6 +202,15 @@ impl Device {
         Ok(match action {
             Action::Clear(chat) => Some(hide(chat, true)),
             Action::Unlist(chat) => Some(hide(chat, false)),
+            Action::Follow(chat, _, on) => {
+                let root = self.target_of(action)?.and_then(|message| message.seq);
+                root.map(|root| {
+                    let conversation = chat.to_owned();
+                    Request::ThreadFollow(pb::ThreadFollow { conversation, root, unfollow: !on })
+                })
+            }
+            Action::Join(chat) => group(chat)
+                .map(|group| Request::GroupJoin(pb::GroupJoin { group, ..Default::default() })),
             Action::Leave(chat) => {
                 group(chat).map(|group| Request::GroupLeave(pb::GroupLeave { group }))
             }
@@ -259,8 +271,29 @@ fn send_of(action: Action, target: Option<u64>) -> Option<(Chat, SendOptions)> {
             Some((chat, SendOptions { mentions: vec![user.to_owned()], ..plain }))
         }
         Action::Reply(chat, _) => Some((chat, SendOptions { thread: Some(target?), ..plain })),
+        Action::MentionInReply(chat, user) => {
+            let mentions = vec![user.to_owned()];
+            Some((chat, SendOptions { thread: Some(target?), mentions, ..plain }))
+        }
+        Action::SendQuietly(chat) => Some((chat, SendOptions { no_unread: true, ..plain })),
         _ => None,
     }
+}
+
+/// What an action does to the settings of a conversation, if it changes them.
+fn settings_of(agenda: &mut Agenda, action: Action) -> Option<(Chat, SettingsChange)> {
+    let same = SettingsChange::default();
+    Some(match action {
+        Action::WriteDraft(chat) => {
+            (chat, SettingsChange { draft: Some(format!("draft {}", agenda.unique())), ..same })
+        }
+        Action::PinConversation(chat, on) => (chat, SettingsChange { pinned: Some(on), ..same }),
+        Action::Mute(chat, duration_ms) => {
+            let mute = Some(Mute::Until { at: agenda.now().unix_ms + duration_ms });
+            (chat, SettingsChange { mute, ..same })
+        }
+        _ => return None,
+    })
 }
 
 /// What an action does to its message, if it changes one.

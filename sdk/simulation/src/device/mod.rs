@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use prost::Message as _;
 use sdk_core::{
-    ChatCore, Config, Output, Token, Topic, UploadOutcome,
+    ChatCore, Config, Output, Topic, UploadOutcome,
     ids::Cmid,
     model::Connection,
     pb::{self, client_frame::Body as Request},
@@ -23,10 +23,11 @@ use crate::{
     event::{DeviceEvent, SocketEvent},
     ledger::Promise,
     server::Server,
+    surroundings::Surroundings,
 };
 
 /// An application that ends by accident is started again after this long.
-const RESTART_MS: u64 = 100;
+pub(crate) const RESTART_MS: u64 = 100;
 /// Each half of an upload takes this long.
 const UPLOAD_MS: u64 = 100;
 /// A core with more outputs in a row is in a loop.
@@ -52,6 +53,7 @@ pub(crate) struct Device {
     pub(crate) screen: Screen,
     pub(crate) defect: Option<Defect>,
     application: Option<Application>,
+    surroundings: Surroundings,
     fails_commit: bool,
     interrupts_upload: bool,
 }
@@ -66,6 +68,7 @@ impl Device {
             screen: Screen::default(),
             defect: None,
             application: None,
+            surroundings: Surroundings::default(),
             fails_commit: false,
             interrupts_upload: false,
         };
@@ -80,12 +83,18 @@ impl Device {
         })
     }
 
+    /// The server's time, as the application knows it.
+    pub(crate) fn server_time_ms(&self, outside: &Environment) -> u64 {
+        let now = self.surroundings.now(&outside.agenda);
+        self.application.as_ref().map_or(now.unix_ms, |running| running.core.server_time_ms(now))
+    }
+
     pub(crate) fn inject(&mut self, outside: &mut Environment, fault: Fault) {
         match fault {
             Fault::Kill(duration_ms) => self.kill(outside, duration_ms),
             Fault::FailCommit => self.fails_commit = true,
             Fault::InterruptUpload => self.interrupts_upload = true,
-            _ => outside.server.inject(&mut outside.agenda, self.name, fault),
+            _ => self.surroundings.inject(outside, self.name, fault),
         }
     }
 
@@ -94,7 +103,7 @@ impl Device {
         outside: &mut Environment,
         event: DeviceEvent,
     ) -> Result<(), Violation> {
-        let now = outside.agenda.now();
+        let now = self.surroundings.now(&outside.agenda);
         let Some(application) = &mut self.application else {
             return if matches!(event, DeviceEvent::Start) { self.start(outside) } else { Ok(()) };
         };
@@ -167,7 +176,8 @@ impl Device {
     fn drive(&mut self, outside: &mut Environment) -> Result<(), Violation> {
         for _ in 0..OUTPUTS_IN_A_ROW_MAX {
             let Some(application) = &mut self.application else { return Ok(()) };
-            let Some(output) = application.core.poll_output(outside.agenda.now()) else {
+            let now = self.surroundings.now(&outside.agenda);
+            let Some(output) = application.core.poll_output(now) else {
                 self.rest(outside);
                 return Ok(());
             };
@@ -186,7 +196,7 @@ impl Device {
         let Some(application) = &mut self.application else { return };
         application.promise = None;
 
-        // The late `connect` of an abandoned socket can replace the next. The user restarts.
+        // After a foreign token, or the late `connect` of an abandoned socket, the user restarts.
         if let Connection::Ended { .. } = application.core.status().connection {
             return self.kill(outside, RESTART_MS);
         }
@@ -213,8 +223,8 @@ impl Device {
             }
             Output::Changed(topics) => self.show(&topics)?,
             Output::FetchToken { .. } => {
-                let token = Token { text: self.user.to_owned(), expires_at_s: None };
-                application.core.handle_token(outside.agenda.now(), Ok(token));
+                let token = self.surroundings.token(&outside.agenda, self.user);
+                application.core.handle_token(self.surroundings.now(&outside.agenda), Ok(token));
             }
             Output::Connect => {
                 application.socket = Some(outside.server.dial(&mut outside.agenda, self.name));
@@ -292,7 +302,7 @@ impl Device {
 
     fn transmit(&self, outside: &mut Environment, socket: u64, mut frame: pb::ClientFrame) {
         match &mut frame.body {
-            Some(Request::Ping(_) | Request::Ack(_)) => {}
+            Some(Request::Ping(_) | Request::Ack(_) | Request::Renew(_)) => {}
             Some(Request::Send(send)) if self.defect == Some(Defect::ChangesCmid) => {
                 send.cmid = actions::new_cmid(&mut outside.agenda).to_vec().into();
             }

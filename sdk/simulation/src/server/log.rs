@@ -99,11 +99,13 @@ impl Log {
         body: Request,
         guard: FrameGuard,
     ) -> Result<Response, Error> {
+        // The server keeps no key of a read mark, which only moves forward.
+        let counted_key = guard.key.filter(|_| !matches!(body, Request::Read(_)));
         let ChatRequest { action, about, .. } = parse(user, body)?.guarded(guard);
         let actor = Actor::User { user: user.clone(), session: None, epoch: None };
         let reply = self.append(now, &Command { actor, action: action.ok_or(Error::Internal)? });
 
-        if let Some(key) = guard.key {
+        if let Some(key) = counted_key {
             let has_events = self.entries.last().is_some_and(|entry| !entry.events.is_empty());
             *self.effects.entry(key.0).or_default() += u32::from(reply.is_ok() && has_events);
         }

@@ -13,7 +13,10 @@ use im_core::{
     wire::Codec,
 };
 use platform_http::Error;
-use proto::im::{UserId, account::Settings};
+use proto::{
+    error::ErrorCode,
+    im::{UserId, account::Settings},
+};
 use sdk_core::pb::{self, client_frame::Body as Request, server_frame::Body as Response};
 use tokio::time::Instant;
 
@@ -26,6 +29,7 @@ use crate::{
     DeviceName, Fault, Rule, Stage, Violation,
     agenda::{Agenda, Fifo},
     event::{Caller, DeviceEvent, ServerEvent, SocketEvent},
+    script::is_browser,
 };
 
 pub(crate) const NODES: usize = 2;
@@ -75,6 +79,8 @@ impl Server {
             id,
             device,
             node,
+            codec: if is_browser(device) { Codec::Json } else { Codec::Protobuf },
+            token_life: None,
             session: None,
             loses_uplink: false,
             loses_downlink: false,
@@ -181,9 +187,11 @@ impl Server {
             }
             ServerEvent::Push { node, entries, reply } => {
                 self.nodes[node].push(&self.log, entries);
-                reply.into_iter().for_each(|(caller, response)| self.respond(caller, *response));
+                if let Some((caller, response)) = reply {
+                    self.respond(agenda, caller, *response);
+                }
             }
-            ServerEvent::Respond(caller, response) => self.respond(caller, *response),
+            ServerEvent::Respond(caller, response) => self.respond(agenda, caller, *response),
             ServerEvent::Wake => {
                 if self.housekeeping_at.take_if(|at| *at <= agenda.now().unix_ms).is_some() {
                     self.log.keep_house(agenda.now())?;
@@ -236,14 +244,24 @@ impl Server {
             return Ok(());
         };
 
-        let pb::ClientFrame { rid, key, as_of, body } = Codec::Protobuf.decode(bytes)?;
+        let pb::ClientFrame { rid, key, as_of, body } = socket.codec.decode(bytes)?;
         match (socket.session.clone(), body) {
             (None, Some(Request::Connect(connect))) => self.connect(agenda, id, rid, &connect)?,
             (Some((session, _)), Some(Request::Ack(ack))) => session.acknowledge(ack.push),
             (Some((session, _)), Some(Request::Ping(_))) => {
                 session.put_answer(rid, Response::Done(pb::Done {}));
             }
+            (Some((session, _)), Some(Request::Renew(renew))) => {
+                session.put_answer(rid, self.renew(agenda, id, &session.owner, &renew.token)?);
+            }
+            (Some((session, _)), Some(Request::PresenceSubscribe(_))) => {
+                session.put_answer(rid, Response::Presences(pb::Presences::default()));
+            }
             (Some((session, _)), Some(request)) => {
+                let user = &session.owner.user;
+                Rule::OwnUser.check(socket.device.starts_with(&format!("{user}/")), || {
+                    format!("{} asks as {user}: {request:?}", socket.device)
+                })?;
                 let caller = Caller { socket: id, rid, fault: None };
                 self.serve(agenda, caller, &session, request, FrameGuard::read(&key, as_of)?)?;
             }
@@ -262,16 +280,18 @@ impl Server {
         let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
         let node = &mut self.nodes[socket.node];
         let now = self.origin + agenda.now().uptime;
-        let user = connect.token.parse()?;
+        let (user, expires_at_s) = read_token(&connect.token)?;
         let owner = Owner { user, device: connect.device.parse()?, login: None, epoch: None };
 
         let resumed = connect.resume.as_ref().and_then(|resume| node.resume(now, &owner, resume));
         let is_resumed = resumed.is_some();
-        let (session, missed) =
-            resumed.unwrap_or_else(|| (node.begin_session(now, id, owner), Vec::new()));
+        let (session, missed) = resumed
+            .unwrap_or_else(|| (node.begin_session(now, id, owner, socket.codec), Vec::new()));
 
-        let body = Response::Connected(node::connected(agenda.now(), &session, is_resumed));
-        let connected = Codec::Protobuf.encode(&pb::ServerFrame { rid, push: 0, body: Some(body) });
+        socket.accept_token(agenda, expires_at_s);
+        let body =
+            Response::Connected(node::connected(agenda.now(), &session, is_resumed, expires_at_s));
+        let connected = socket.codec.encode(&pb::ServerFrame { rid, push: 0, body: Some(body) });
         for frame in std::iter::once(connected.into()).chain(missed) {
             let latency_ms = self.routes[socket.device].latency_ms;
             socket.tell_client(agenda, latency_ms, SocketEvent::Frame(frame));
@@ -280,6 +300,25 @@ impl Server {
         let socket_number = session.reopen();
         socket.session = Some((session, socket_number));
         Ok(())
+    }
+
+    fn renew(
+        &mut self,
+        agenda: &mut Agenda,
+        id: u64,
+        owner: &Owner,
+        token: &str,
+    ) -> Result<Response, Violation> {
+        let (user, expires_at_s) = read_token(token)?;
+        if user != owner.user {
+            return Ok(log::refusal(&Error::Malformed("the token belongs to another session")));
+        }
+
+        if let Some(socket) = self.sockets.get_mut(&id) {
+            socket.check_renewal(agenda.now().unix_ms)?;
+            socket.accept_token(agenda, expires_at_s);
+        }
+        Ok(Response::Done(pb::Done {}))
     }
 
     fn serve(
@@ -294,7 +333,7 @@ impl Server {
         let route = self.route(device);
         if route.take(Fault::RateLimit) {
             let limited = Error::RateLimited { after: Duration::from_millis(700) };
-            self.respond(caller, log::refusal(&limited));
+            self.respond(agenda, caller, log::refusal(&limited));
             return Ok(());
         }
 
@@ -314,6 +353,10 @@ impl Server {
             agenda
                 .for_server(delay_ms, ServerEvent::Propose { node, user, request, guard, caller });
         } else {
+            // A node catches up before it reads. Only the Rust core is also tried without that.
+            if is_browser(device) {
+                self.nodes[node].apply(&self.log, self.log.entries.len());
+            }
             let response = log::query(&self.nodes[node].rows, agenda.now(), &user, parsed);
             let response = response.unwrap_or_else(|error| log::refusal(&error));
             let stage = match request {
@@ -329,10 +372,14 @@ impl Server {
         Ok(())
     }
 
-    fn respond(&self, caller: Caller, response: Response) {
-        let socket = self.sockets.get(&caller.socket);
-        let Some((session, _)) = socket.and_then(|socket| socket.session.as_ref()) else { return };
+    fn respond(&mut self, agenda: &mut Agenda, caller: Caller, response: Response) {
+        let Some(socket) = self.sockets.get(&caller.socket) else { return };
+        let Some((session, _)) = &socket.session else { return };
         match caller.fault {
+            // The TypeScript client relies on a sound socket to bring every response.
+            Some(Fault::LoseResponse) if is_browser(socket.device) => {
+                self.break_sockets(agenda, socket.device, Fault::Deafen);
+            }
             Some(Fault::LoseResponse) => {}
             Some(_) => session.put_answer(caller.rid, log::refusal(&Error::OutcomeUnknown)),
             None => session.put_answer(caller.rid, response),
@@ -348,6 +395,11 @@ impl Server {
             let route = &self.routes[socket.device];
 
             let replaced = (session.socket() != number).then_some(Close::Replaced);
+            let expired =
+                socket.token_life.as_ref().filter(|life| life.end <= agenda.now().unix_ms);
+            if replaced.is_none() && expired.is_some() {
+                session.close(Close::Unauthorized(ErrorCode::TokenExpired));
+            }
             if let Some(close) = replaced.or_else(|| session.closed()) {
                 let closed = SocketEvent::Closed(Some(close.code()));
                 socket.tell_client(agenda, route.latency_ms, closed);
@@ -373,4 +425,11 @@ impl Server {
             agenda.for_server(delay_ms, ServerEvent::SessionEnded { node, session, socket_number });
         }
     }
+}
+
+/// The user of a token, and its expiry in Unix seconds or 0.
+fn read_token(token: &str) -> Result<(UserId, u64), Violation> {
+    let mut parts = token.split('.');
+    let user = parts.next().unwrap_or_default().parse()?;
+    Ok((user, parts.next_back().unwrap_or_default().parse()?))
 }

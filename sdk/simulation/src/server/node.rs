@@ -79,9 +79,10 @@ impl Node {
         now: Instant,
         id: u64,
         owner: Owner,
+        codec: Codec,
     ) -> Arc<ResumeBuffer> {
         let user = owner.user.clone();
-        let session = Arc::new(ResumeBuffer::new(id.into(), owner, Codec::Protobuf));
+        let session = Arc::new(ResumeBuffer::new(id.into(), owner, codec));
         self.hub.attach(now, Arc::clone(&session));
 
         let query = Query { viewer: None, kind: QueryKind::Memberships(user.clone()) };
@@ -93,7 +94,12 @@ impl Node {
 }
 
 /// The response to `connect`, with the server's default limits.
-pub(super) fn connected(now: Now, session: &ResumeBuffer, resumed: bool) -> pb::Connected {
+pub(super) fn connected(
+    now: Now,
+    session: &ResumeBuffer,
+    resumed: bool,
+    token_expires_at: u64,
+) -> pb::Connected {
     let limits = Limits::default();
     pb::Connected {
         session: session.name(),
@@ -111,7 +117,7 @@ pub(super) fn connected(now: Now, session: &ResumeBuffer, resumed: bool) -> pb::
             requests_in_flight: limits.in_flight_max.try_into().unwrap_or(u32::MAX),
             ..pb::Limits::default()
         }),
-        token_expires_at: 0,
+        token_expires_at,
         feature_level: Level::MAX.0.into(),
     }
 }

@@ -1,13 +1,13 @@
 //! The network between a device and its node.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
-use im_core::resume_buffer::ResumeBuffer;
+use im_core::{resume_buffer::ResumeBuffer, wire::Codec};
 
 use crate::{
-    DeviceName, Fault,
+    DeviceName, Fault, Rule, Violation,
     agenda::{Agenda, Fifo},
-    event::{DeviceEvent, SocketEvent},
+    event::{DeviceEvent, ServerEvent, SocketEvent},
 };
 
 /// One way on a healthy network.
@@ -50,6 +50,9 @@ pub(super) struct Socket {
     pub(super) id: u64,
     pub(super) device: DeviceName,
     pub(super) node: usize,
+    pub(super) codec: Codec,
+    /// When its token was accepted and when it expires, if it does, in Unix milliseconds.
+    pub(super) token_life: Option<Range<u64>>,
     /// After the handshake: its session, and its number among that session's sockets.
     pub(super) session: Option<(Arc<ResumeBuffer>, u64)>,
     pub(super) loses_uplink: bool,
@@ -59,6 +62,24 @@ pub(super) struct Socket {
 }
 
 impl Socket {
+    /// Takes a token that expires at this time in Unix seconds, or with 0 never.
+    pub(super) fn accept_token(&mut self, agenda: &mut Agenda, expires_at_s: u64) {
+        let now_ms = agenda.now().unix_ms;
+        self.token_life = (expires_at_s > 0).then_some(now_ms..expires_at_s * 1_000);
+        if let Some(life) = &self.token_life {
+            agenda.for_server(life.end.saturating_sub(now_ms), ServerEvent::Wake);
+        }
+    }
+
+    /// Both clients wait for at least half of a token's life.
+    pub(super) fn check_renewal(&self, now_ms: u64) -> Result<(), Violation> {
+        let is_due =
+            |life: &Range<u64>| now_ms >= life.start + life.end.saturating_sub(life.start) / 4;
+        Rule::RenewsInTime.check(self.token_life.as_ref().is_some_and(is_due), || {
+            format!("{} renews a token of {:?} at {now_ms}", self.device, self.token_life)
+        })
+    }
+
     pub(super) fn tell_client(&mut self, agenda: &mut Agenda, latency_ms: u64, event: SocketEvent) {
         if !self.loses_downlink {
             let delay_ms = self.downlink.delay(agenda, latency_ms);

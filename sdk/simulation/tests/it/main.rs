@@ -1,9 +1,10 @@
-//! Tests of the client's core in simulation.
+//! Tests of the Rust core and the TypeScript client in simulation.
 //!
 //! `SEEDS=FIRST..END` replaces the seeds of the sweeps, and `TRACE=1` prints all frames.
 
 #![cfg(test)]
 
+mod browsers;
 mod oracles;
 mod regressions;
 mod sweeps;

@@ -6,7 +6,7 @@ use crate::{ADA, ADA_LAPTOP, BOB, CY, OPEN, PRIVATE, TEAM, failure_of};
 
 /// Runs the lines of a script, with two seconds after each.
 #[track_caller]
-fn assert_passes(lines: &[&[Step]]) {
+pub(crate) fn assert_passes(lines: &[&[Step]]) {
     let script: Vec<Step> =
         lines.iter().flat_map(|line| [line, &[Wait(2_000)][..]].concat()).collect();
     if let Some(failure) = failure_of(&script, None) {
@@ -268,5 +268,14 @@ fn the_peers_reading_of_a_thread_shows() {
         &[Act(ADA, Send(PRIVATE)), Act(ADA, Open(PRIVATE)), Act(BOB, Open(PRIVATE))],
         &[Act(ADA, Reply(PRIVATE, 0)), Act(ADA, ListThreads(PRIVATE))],
         &[Act(BOB, ReadThread(PRIVATE, 0))],
+    ]);
+}
+
+#[test]
+fn a_reply_stays_read_when_the_peer_clears_the_conversation() {
+    assert_passes(&[
+        &[Act(ADA, Send(PRIVATE)), Act(BOB, ListThreads(PRIVATE))],
+        &[Act(ADA, Reply(PRIVATE, 0))],
+        &[Act(ADA, Clear(PRIVATE))],
     ]);
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use sdk_simulation::{RunOptions, generate, run, shrink};
+use sdk_simulation::{RunOptions, Step, generate, generate_mixed, run, shrink};
 
 use crate::failure_of;
 
@@ -23,19 +23,28 @@ fn how_to_repeat(seed: u64, test: &str) -> String {
     )
 }
 
-#[test]
-fn clients_converge_after_faults() {
-    let failures = seeds(0..8).filter_map(|seed| {
+fn sweep(test: &str, default: Range<u64>, generate: fn(u64, usize) -> Vec<Step>) {
+    let failures = seeds(default).filter_map(|seed| {
         let script = generate(seed, 30);
         let violation = run(&script, RunOptions::default()).result.err()?;
 
         let script = shrink(script, violation.rule);
         let failure = failure_of(&script, None).unwrap_or(violation);
-        Some(format!("{}\n{script:?}\n{failure}", how_to_repeat(seed, "converge")))
+        Some(format!("{}\n{script:?}\n{failure}", how_to_repeat(seed, test)))
     });
 
     let failures: Vec<String> = failures.take(FAILURES_MAX).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn clients_converge_after_faults() {
+    sweep("converge", 0..8, generate);
+}
+
+#[test]
+fn the_typescript_client_the_rust_core_and_the_server_agree() {
+    sweep("agree", 0..28, generate_mixed);
 }
 
 #[test]
@@ -60,10 +69,11 @@ fn no_message_is_lost_doubled_or_reordered_by_a_kill_at_any_step() {
 
 #[test]
 fn a_script_always_runs_alike() {
-    let script = generate(1, 30);
-    let options = RunOptions { kill_at: None, trace: true };
-    let report = run(&script, options);
+    for script in [generate(1, 30), generate_mixed(1, 30)] {
+        let options = RunOptions { kill_at: None, trace: true };
+        let report = run(&script, options);
 
-    assert!(report.trace.len() > script.len());
-    assert_eq!(run(&script, options), report);
+        assert!(report.trace.len() > script.len());
+        assert_eq!(run(&script, options), report);
+    }
 }

@@ -1,0 +1,184 @@
+// A client's views against the server's answers. The answers are read here without the client's code.
+
+import type { Client } from "../../src/client";
+import type { Receipts } from "../../src/schema/model";
+import type { Conversation } from "../../src/state/conversation";
+import type { Message } from "../../src/state/log";
+import type { Store } from "../../src/store/store";
+import type { Long, ServerFrame, WireConversation, WireMessage, WireThread } from "../../src/wire";
+import { bytesOf, Violation } from "./host";
+import type { Screen, View } from "./screen";
+
+/** What the server shows of a conversation. */
+interface Chat {
+  conversation: WireConversation;
+  messages: WireMessage[];
+  threads: WireThread[];
+  receipts: [seq: number, Receipts][];
+  /** By member. */
+  firstVisible: Record<string, number>;
+}
+
+/** All that the server shows to a user. */
+export interface Truth {
+  list: string[];
+  chats: Chat[];
+  unread: ServerFrame;
+  blocks: ServerFrame;
+  scheduled: ServerFrame;
+}
+
+/** What holds at any time. */
+export function checkAlways(client: Client): void {
+  for (const { id, log, outgoing } of client.conversations.values()) {
+    const messages = log?.confirmed ?? [];
+    const isAscending = messages.every(({ seq }, index) => seq > (messages[index - 1]?.seq ?? 0));
+    const isDoubled = outgoing.some(({ cmid }) => messages.some((message) => message.cmid === cmid && message.sender === client.user));
+    if (!isAscending || isDoubled) throw new Violation("NothingDoubled", `${id} shows ${messages.map(({ seq }) => seq)}, and ${outgoing.length} unsent`);
+  }
+}
+
+/** What holds once all clients have settled. Returns the messages that are shown as refused. */
+export async function checkSettled(client: Client, screen: Screen, store: Store, truth: Truth, hasTitles: boolean): Promise<{ failed: number[][] }> {
+  const outgoing = [...client.conversations.values()].flatMap((conversation) => conversation.outgoing);
+  const waiting = [...outgoing, ...client.changes.list()].find(({ failure }) => failure === undefined);
+  if (waiting !== undefined) throw new Violation("Settles", `the outbox holds ${JSON.stringify(waiting)}`);
+
+  checkLists(client, truth);
+  for (const chat of truth.chats) {
+    const { id, listed, title = "" } = chat.conversation;
+    const conversation = client.conversation(id);
+    const view = screen.get(id);
+
+    if (listed === true || view?.isEntered === true) checkConversation(conversation, chat.conversation);
+    // A peer's new name is not pushed, so it is right only after a sync.
+    if (listed === true && (hasTitles || conversation.peer === undefined)) compare(`the title of ${id}`, conversation.peer === undefined ? conversation.title : client.name(conversation.peer), title || conversation.peer);
+    if (view?.isEntered === true) checkTimeline(conversation, view, chat);
+    if (view?.isEntered === true) checkReceipts(client.user, conversation, view, chat);
+    if (view?.hasThreadList === true) checkThreads(client, chat);
+  }
+  await checkErased(client, store, truth);
+  return { failed: outgoing.map(({ cmid }) => bytesOf(cmid)) };
+}
+
+function checkLists(client: Client, { list, unread, blocks, scheduled }: Truth): void {
+  // A refused message lists its conversation, and moves it up.
+  const isOrdered = (id: string): boolean => client.conversation(id).outgoing.length === 0;
+  const listed = client.list().filter((conversation) => conversation.listed).map(({ id }) => id);
+  compare("the list", [...listed].sort(), [...list].sort());
+  compare("the order of the list", listed.filter(isOrdered), list.filter(isOrdered));
+
+  const totals = { badge: client.unread(), threadUnread: client.threads.unread() };
+  compare("the totals", totals, { badge: number(unread.unread?.badge), threadUnread: number(unread.unread?.threadUnread) });
+  compare("the blocks", [...client.roster.blocked.keys()].sort(), blocks.users?.users ?? []);
+  compare("the scheduled messages", client.scheduled.messages, scheduled.scheduledMessages?.messages ?? []);
+}
+
+function checkConversation(conversation: Conversation, wire: WireConversation): void {
+  const { id, peer, head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at, last } = conversation;
+  const cursor = conversation.cursors.get(peer ?? "");
+  const shown = { head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at, peerRead: cursor?.read ?? 0, peerDelivered: cursor?.delivered ?? 0 };
+
+  compare(`the row of ${id}`, shown, {
+    head: number(wire.head),
+    read: number(wire.read),
+    unread: number(wire.unread),
+    threadUnread: number(wire.threadUnread),
+    mentioned: wire.mentioned === true,
+    pinned: wire.pinned === true,
+    mutedUntil: number(wire.mutedUntil),
+    draft: wire.draft ?? "",
+    listed: wire.listed === true,
+    at: number(wire.activeAt),
+    peerRead: number(wire.peerRead),
+    peerDelivered: number(wire.peerDelivered),
+  });
+  compare(`the last message of ${id}`, last && shownOf(last), wire.last && expectedOf(wire.last));
+}
+
+function checkTimeline(conversation: Conversation, view: View, { messages, conversation: wire }: Chat): void {
+  const { id, log, hasNewer, members } = conversation;
+  const low = view.isWhole ? 1 : (log?.low ?? 1);
+  const high = hasNewer ? (log?.high ?? 0) : Number.POSITIVE_INFINITY;
+  const expected = messages.filter(({ seq }) => low <= number(seq) && number(seq) <= high);
+  compare(`the timeline of ${id}`, log?.messages.map(shownOf) ?? [], expected.map(expectedOf));
+  compare(`the members of ${id}`, members, wire.members ?? 0);
+
+  for (const root of view.roots) {
+    const replies = conversation.timeline(root).filter(({ gone }) => gone !== "GONE_HOW_EXPIRED");
+    const from = Math.min(low, replies[0]?.seq ?? low);
+    const all = messages.filter(({ seq, options, gone }) => number(options?.thread) === root && gone?.how !== "GONE_HOW_EXPIRED" && from <= number(seq) && number(seq) <= high);
+    compare(`thread ${root} of ${id}`, replies.map(shownOf), all.map(expectedOf));
+  }
+}
+
+function checkReceipts(user: string, conversation: Conversation, view: View, { receipts, firstVisible }: Chat): void {
+  for (const [seq, { read = [], delivered = [] }] of receipts) {
+    const message = conversation.find(seq);
+    // The client fetches the cursors of a thread when that is opened, and only for the user's own replies.
+    const isKnown = message?.thread === undefined || (message.sender === user && (view.isWhole || (conversation.peer !== undefined && message.thread === [...view.roots].at(-1))));
+    if (message === undefined || !isKnown) continue;
+    // The server forgets how far a member has read a thread that the member has cleared, and tells nobody.
+    if (message.thread !== undefined && Object.values(firstVisible).some((first) => first > seq)) continue;
+
+    const others = (users: string[]): string[] => users.filter((other) => other !== user);
+    const shown = { read: conversation.readers(message).sort(), received: conversation.receipts(message).delivered };
+    compare(`the receipts of ${seq} in ${conversation.id}`, shown, { read: others(read), received: others([...read, ...delivered]).length });
+  }
+}
+
+function checkThreads(client: Client, { conversation: { id }, threads }: Chat): void {
+  const shown = client.threads.list(id).map(({ root, replies, lastSeq, read, unread, following, message }) => ({ root, replies, lastSeq, read, unread, following, message: message && shownOf(message) }));
+  const expected = threads.map(({ root, summary, read, unread, following = false, message }) => ({
+    root: number(root),
+    replies: summary?.replies ?? 0,
+    lastSeq: number(summary?.lastSeq),
+    read: number(read),
+    unread: number(unread),
+    following,
+    message: message && expectedOf(message),
+  }));
+  compare(`the threads of ${id}`, shown, expected);
+}
+
+/** Neither the store's cache nor a search has text that the server no longer shows. */
+async function checkErased(client: Client, store: Store, truth: Truth): Promise<void> {
+  const wordsOf = (value: unknown): string[] => JSON.stringify(value).match(/word\d+x/g) ?? [];
+  const visible = new Set(wordsOf(truth));
+
+  for (const [place, value] of [...(await store.list("cache/")), ["a search", await client.search("word")]]) {
+    const word = wordsOf(value).find((one) => !visible.has(one));
+    if (word !== undefined) throw new Violation("TextErased", `${place} has ${word}`);
+  }
+}
+
+function shownOf({ seq, at, sender, content, gone, edited, reactions, ownReactions, pinned, thread, replies }: Message): object {
+  return { seq, at, sender, content, gone, edited, reactions, ownReactions, pinned, thread, replies };
+}
+
+function expectedOf({ seq, at, sender = "", content, gone, edits = 0, reactions = {}, ownReactions = [], pinned = false, options, thread }: WireMessage): object {
+  const root = number(options?.thread) || undefined;
+  return { seq: number(seq), at: number(at), sender, content, gone: gone?.how, edited: edits > 0, reactions, ownReactions, pinned, thread: root, replies: thread?.replies ?? 0 };
+}
+
+function number(value: Long | undefined): number {
+  return Number(value ?? 0);
+}
+
+/** The evidence is the text around the first difference. */
+function compare(what: string, shown: unknown, expected: unknown): void {
+  const textOf = (value: unknown): string => JSON.stringify(value, withSortedKeys) ?? "nothing";
+  const ours = textOf(shown);
+  const theirs = textOf(expected);
+  if (ours === theirs) return;
+
+  let equal = 0;
+  while (ours[equal] === theirs[equal]) equal += 1;
+  const excerpt = (text: string): string => text.slice(Math.max(0, equal - 80), equal + 120);
+  throw new Violation("ViewsEqual", `${what}\n  shown:  ${excerpt(ours)}\n  server: ${excerpt(theirs)}`);
+}
+
+function withSortedKeys(_key: string, value: unknown): unknown {
+  const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
+  return isObject ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
+}

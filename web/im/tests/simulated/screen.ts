@@ -1,0 +1,42 @@
+// The views that a user has open. The application opens them again after a restart.
+
+import type { Client } from "../../src/client";
+import { RequestError } from "../../src/link";
+
+/** What is open of a conversation. */
+export interface View {
+  isEntered: boolean;
+  /** Whether it goes back to the first message, and has all threads open. */
+  isWhole: boolean;
+  roots: Set<number>;
+  hasThreadList: boolean;
+}
+
+/** By conversation. */
+export type Screen = Map<string, View>;
+
+export function viewOf(screen: Screen, id: string): View {
+  const view = screen.get(id) ?? { isEntered: false, isWhole: false, roots: new Set(), hasThreadList: false };
+  screen.set(id, view);
+  return view;
+}
+
+/** Has the client fetch what a view shows. */
+export async function draw(client: Client, id: string, view: View): Promise<void> {
+  if (view.hasThreadList) client.threads.watch(id);
+  if (!view.isEntered) return;
+
+  await client.enter(id);
+  while (view.isWhole && (await client.older(id)));
+  const roots = view.isWhole ? client.conversation(id).log?.messages.flatMap(({ thread }) => thread ?? []) : view.roots;
+  for (const root of new Set(roots)) {
+    while (await client.threads.older(id, root));
+  }
+}
+
+/** The server may refuse what a user does. Any other failure is left unhandled, and so is reported. */
+export function allowRefusal(work: Promise<unknown>): void {
+  work.catch((error: unknown) => {
+    if (!(error instanceof RequestError)) throw error;
+  });
+}
