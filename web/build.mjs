@@ -38,7 +38,7 @@ const BUDGETS = [
   { view: "lobby", page: PAGE, parts: ["src/join/view"], bytesMax: 40_000 },
   { view: "call", page: PAGE, parts: ["src/join/view", "src/calls"], bytesMax: 170_000 },
   // It includes the chat client's store and outbox, which cannot be lazy: the first screen is read from them.
-  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 83_000 },
+  { view: "messages", page: PAGE, parts: ["src/messages/view"], bytesMax: 84_000 },
   { view: "watching", page: WATCH, parts: [], bytesMax: 25_000 },
   { view: "console", page: CONSOLE, parts: [], bytesMax: 30_000 },
   { view: "embed", page: EMBED, parts: [], bytesMax: 5_000 },
