@@ -38,7 +38,9 @@ pub mod viewing;
 mod written_claims;
 
 pub use claims::{Claims, Description, RoomConfig, Token, VideoGrant};
-pub use key_grants::{INVITED_CLAIM, JOB_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, SESSION_CLAIM, WATCHES_CLAIM};
+pub use key_grants::{
+    INVITED_CLAIM, JOB_CLAIM, KeyGrant, KeyGrants, REMINDS_CLAIM, SESSION_CLAIM, WATCHES_CLAIM,
+};
 pub use key_settings::{KeyGrantsError, KeySettings};
 pub use reloadable::Reloadable;
 pub use rotation::{KeyHistory, KeySnapshot};

@@ -7,8 +7,8 @@
 mod accounts;
 mod calls;
 mod decision;
-mod erasures;
 mod envelopes;
+mod erasures;
 pub mod fields;
 mod gifts;
 mod group_links;

@@ -9,7 +9,8 @@ use proto::{
 };
 
 use super::{
-    Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, erasure, findings,
+    Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, erasure,
+    findings,
     model::SessionKey,
     rows::{self, SUMMARIES, SUSPECTS, Suspect},
     shares,
