@@ -84,6 +84,9 @@ async fn create(
     let now_s = api.clock.now().as_secs();
     let is_in_call =
         caller.identity.as_ref().is_some_and(|maker| api.log.state().is_in_meeting(&room, maker));
+    if !is_in_call && has_lost_link(&api, &room, caller) {
+        return Err(AuthError::LinkEnded.into());
+    }
     let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller, is_in_call));
     let link = role.link(room.as_str(), issue_time_s(&api, &room, role), expires_at);
     let link = link.with_lineage(&api.authenticator.lineage_from(caller)?);
@@ -93,6 +96,15 @@ async fn create(
     let room = utf8_percent_encode(room.as_str(), NON_ALPHANUMERIC);
     let url = format!("{page}/?room={room}#token={token}");
     Ok(Json(pb::InviteLink { url, token, expires_at }))
+}
+
+/// Whether a link or a person that a host came by has ended since. A host who was in the call then
+/// keeps their token, but must not turn it into a new link where nobody sees them.
+fn has_lost_link(api: &GatewayState, room: &RoomName, host: &Caller) -> bool {
+    let Some(lineage) = host.token.lineage() else { return false };
+    let state = api.log.state();
+    let mut standings = lineage.sources.iter().filter_map(|source| state.standing(room, source));
+    standings.any(|standing| standing.ended_at > Some(lineage.seen))
 }
 
 async fn revoke(

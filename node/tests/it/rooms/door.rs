@@ -195,3 +195,20 @@ fn a_linked_guest_who_is_put_out_is_gone_and_no_link_brings_them_back() {
         assert_eq!(back_end.post("/v1/rooms/hall/links", link).await.status, 403);
     });
 }
+
+#[test]
+fn a_host_whose_link_was_revoked_makes_links_only_in_the_call() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [tutor] = LinkBearer::invite(&node, "host", ["tutor"]).await;
+        let token = tutor.knock(&node).await["token"].take();
+        let visit = SignalSocket::join(&node, string(&token)).await;
+        manage(&node, "DELETE", "invite-links/host", Value::Null).await;
+
+        let host = node.anonymous().with_token(string(&token));
+        let make_link = || host.post("/v1/rooms/hall/invite-links", json!({ "role": "host" }));
+        assert_eq!(make_link().await.status, 200);
+        visit.leave("CLIENT_INITIATED").await;
+        assert_eq!(make_link().await.status, 401);
+    });
+}

@@ -15,6 +15,8 @@ pub(super) struct Credential {
     pub(super) chain: Vec<String>,
     /// The places in the chain that have ended since it was made.
     lost: BTreeSet<usize>,
+    /// One of them has, even if its bearer was spared.
+    has_seen_ending: bool,
     /// The operator who made the first link of the chain.
     operator: Dependency,
     /// The short life of the link that it is, or that gave it.
@@ -65,6 +67,7 @@ impl Credential {
             is_host: false,
             chain: vec![person.to_owned()],
             lost: BTreeSet::new(),
+            has_seen_ending: false,
             operator: Dependency::None,
             brief_link: Dependency::None,
             broadcast: Dependency::None,
@@ -80,7 +83,7 @@ impl Credential {
     /// What this gives to the next person or link.
     pub(super) fn derive(&self, token: String, kind: Kind, name: &str) -> Self {
         let chain = self.chain.iter().cloned().chain([name.to_owned()]).collect();
-        Self { token, kind, chain, ..self.clone() }
+        Self { token, kind, chain, has_seen_ending: false, ..self.clone() }
     }
 
     pub(super) fn with_host(self, is_host: bool) -> Self {
@@ -151,6 +154,11 @@ impl Model {
         self.holds(credential) && self.passes_lock(credential.bearer(), credential.is_host)
     }
 
+    pub(super) fn may_make_link(&self, host: &Credential) -> bool {
+        let is_derived = matches!(host.kind, Kind::Derived(_));
+        !(is_derived && host.has_seen_ending) || self.inside.contains_key(host.bearer())
+    }
+
     pub(super) fn gets_token_from_link(&self, person: &str, link: &Credential) -> bool {
         !self.barred.contains(person) && self.passes_lock(person, link.is_host)
     }
@@ -211,6 +219,7 @@ impl Model {
             if was_inside || !matches!(credential.kind, Kind::Signed(_)) {
                 let places = credential.chain.iter().enumerate().filter(|(_, own)| *own == name);
                 credential.lost.extend(places.map(|(place, _)| place));
+                credential.has_seen_ending |= credential.chain.iter().any(|own| own == name);
             }
         }
         self.spare_those_inside();

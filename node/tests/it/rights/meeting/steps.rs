@@ -145,7 +145,12 @@ impl<'a> Meeting<'a> {
         let link = match host.filter(|_| self.rng.random_bool(0.8)) {
             Some(host) => {
                 let path = format!("/v1/rooms/{}/invite-links", self.rooms[host.room()?]);
-                let token = string(&self.client(&host).post(&path, spec).ok().await["token"]);
+                let request = self.client(&host).post(&path, spec);
+                if !self.model.may_make_link(&host) {
+                    assert_eq!(request.await.status, 401, "{:?} makes a link", host.chain);
+                    return Some(format!("{:?} gets no link", host.chain));
+                }
+                let token = string(&request.ok().await["token"]);
                 host.derive(token, Kind::Link, &format!("{role} link")).with_host(role == "host")
             }
             None => {
