@@ -9,7 +9,8 @@ use proto::media::MediaKind;
 use crate::{
     aac::{self, AudioSpecificConfig},
     dropped::{DropCause, Dropped},
-    media::{AudioCodec, AudioConfig, Frame, Time, Unit},
+    media::{AudioCodec, AudioConfig, Frame, Time, Unit, VideoConfig},
+    parameter_sets::is_interchangeable,
 };
 
 /// Audio has stopped when video goes on without it for this long, in microseconds.
@@ -18,6 +19,10 @@ const STOPPED_US: u64 = 3_000_000;
 const STOPPED_IN_SEGMENTS_US: u64 = 3_900_000;
 /// How long video waits for audio that silence can replace. Players need both in order.
 const AUDIO_AWAITED_US: u64 = 5_000_000;
+/// Timestamps cost a publisher nothing. Silence may be this far ahead of the wall clock, counting
+/// each frame as the shortest that AAC has.
+const AHEAD_MS_MAX: u64 = 30_000;
+const FRAME_MS_MIN: u64 = 10;
 /// Players pass over a shorter hole in the audio.
 const HOLE_US_MIN: u64 = 500_000;
 /// Most silence in front of one video frame, in microseconds. What is longer stays a gap.
@@ -103,7 +108,10 @@ pub(crate) struct PauseFiller {
     config: Option<Arc<AudioConfig>>,
     /// Whether a silent frame is known for that configuration.
     has_silence: bool,
+    video: Option<Arc<VideoConfig>>,
     video_at: Time,
+    /// The wall time by which the silence so far has played, in milliseconds since 1970.
+    played_at_ms: u64,
     /// `None` until audio has come with the latest configurations.
     heard: Option<HeardAudio>,
 }
@@ -125,21 +133,44 @@ impl PauseFiller {
     }
 
     /// Emits the silence that is due before a unit. `false`: silence has taken the unit's place.
-    pub(crate) fn admit(&mut self, unit: &Unit, emit: impl FnMut(Frame)) -> bool {
+    pub(crate) fn admit(&mut self, unit: &Unit, wall_ms: u64, mut emit: impl FnMut(Frame)) -> bool {
+        if self.played_at_ms > wall_ms.saturating_add(AHEAD_MS_MAX) {
+            self.heard = None;
+        }
+        let mut played_at_ms = self.played_at_ms.max(wall_ms);
+        let emit = |frame| {
+            played_at_ms += FRAME_MS_MIN;
+            emit(frame);
+        };
+
+        let mut is_admitted = true;
         match unit {
-            Unit::Audio(config) => {
-                self.has_silence = silent_frame(config).is_some();
-                (self.config, self.heard) = (Some(Arc::clone(config)), None);
-            }
-            // It may be of another publisher, who has no audio.
-            Unit::Video(_) => self.heard = None,
+            Unit::Audio(config) => self.configure_audio(config),
+            Unit::Video(config) => self.configure_video(config),
             Unit::Frame(frame) if frame.kind == MediaKind::Audio => {
-                return self.on_audio(frame.dts, emit);
+                is_admitted = self.on_audio(frame.dts, emit);
             }
             Unit::Frame(frame) => self.on_video(frame.dts, emit),
             Unit::Data(_) => {}
         }
-        true
+        self.played_at_ms = played_at_ms;
+        is_admitted
+    }
+
+    /// Audio that comes back after a long pause repeats its configuration.
+    fn configure_audio(&mut self, config: &Arc<AudioConfig>) {
+        if self.config.as_ref() != Some(config) {
+            self.has_silence = silent_frame(config).is_some();
+            (self.config, self.heard) = (Some(Arc::clone(config)), None);
+        }
+    }
+
+    /// Unless it only has new parameter sets, it may be of another publisher, who has no audio.
+    fn configure_video(&mut self, config: &Arc<VideoConfig>) {
+        let known = self.video.replace(Arc::clone(config));
+        if known.is_none_or(|known| known == *config || !is_interchangeable(&known, config)) {
+            self.heard = None;
+        }
     }
 
     fn on_audio(&mut self, dts: Time, emit: impl FnMut(Frame)) -> bool {
@@ -167,8 +198,14 @@ impl PauseFiller {
     }
 
     fn on_video(&mut self, dts: Time, emit: impl FnMut(Frame)) {
-        // By the frame before: after a pause of everything, the audio is about to come too.
         let before = std::mem::replace(&mut self.video_at, dts);
+        // After a pause of everything, the audio is about to come too.
+        if dts.since(before) > STOPPED_IN_SEGMENTS_US
+            && self.heard.is_some_and(|heard| dts.since(heard.at) > STOPPED_IN_SEGMENTS_US)
+        {
+            self.heard = None;
+        }
+
         let Some((heard, config)) = self.heard.as_mut().zip(self.config.as_ref()) else { return };
         if before.since(heard.at) > STOPPED_IN_SEGMENTS_US {
             let from = heard.filled_until.unwrap_or_else(|| next_frame(heard.dts, config.rate_hz));
@@ -210,7 +247,8 @@ fn silent_frame(config: &AudioConfig) -> Option<&'static [u8]> {
 #[cfg(test)]
 mod tests {
     use super::{
-        Bytes, Frame, MediaKind, SILENT_MONO, SILENT_STEREO, SilenceFiller, Time, Unit, aac,
+        Bytes, Frame, MediaKind, PauseFiller, SILENT_MONO, SILENT_STEREO, SilenceFiller, Time,
+        Unit, aac,
     };
     use crate::{
         dropped::{DropCause, Dropped},
@@ -283,6 +321,29 @@ mod tests {
         let (_, frames, dropped) = push(aac::config(32_000, 2), 4_000, |_| true);
         assert!(is_gapless(&frames, 32_000));
         assert_eq!(dropped, Dropped { frames: 125, cause: Some(DropCause::Late) });
+    }
+
+    /// How many silent frames HLS gets for video at these times, after one frame of audio.
+    fn silence_in_segments(video_ms: impl Iterator<Item = u64>) -> usize {
+        let frame = |kind, ms| {
+            let dts = Time::from_ms(ms);
+            Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data: "own".into() })
+        };
+        let audio = [Unit::Audio(aac::STEREO.into()), frame(MediaKind::Audio, 0)];
+        let mut filler = PauseFiller::default();
+        let mut frames = 0;
+        for unit in audio.into_iter().chain(video_ms.map(|ms| frame(MediaKind::Video, ms))) {
+            assert!(filler.admit(&unit, 0, |_| frames += 1));
+        }
+        frames
+    }
+
+    #[test]
+    fn hls_gets_no_silence_for_a_pause_of_everything_or_far_ahead_of_the_clock() {
+        assert_eq!(silence_in_segments((0..=6_000).step_by(40)), 281);
+        assert_eq!(silence_in_segments([0, 6_000, 6_040, 6_080].into_iter()), 0);
+        let ahead = silence_in_segments((0..1_000_000).step_by(1_000));
+        assert!((3_000..3_100).contains(&ahead), "{ahead}");
     }
 
     #[test]

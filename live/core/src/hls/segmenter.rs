@@ -118,7 +118,7 @@ impl Segmenter {
     pub fn push(&mut self, unit: Unit, wall_ms: u64) -> bool {
         let before = self.edge();
         if !self.ended {
-            self.writing.push(unit);
+            self.writing.push(unit, wall_ms);
             self.drain(wall_ms);
         }
         self.edge() != before
@@ -434,9 +434,9 @@ impl Muxer {
         }
     }
 
-    fn push(&mut self, unit: Unit) {
+    fn push(&mut self, unit: Unit, wall_ms: u64) {
         self.feed.await_audio(self.pauses.patience_us());
-        if self.pauses.admit(&unit, |silence| self.feed.push(Unit::Frame(silence))) {
+        if self.pauses.admit(&unit, wall_ms, |silence| self.feed.push(Unit::Frame(silence))) {
             self.feed.push(unit);
         } else {
             self.dropped.add(1, DropCause::Late);

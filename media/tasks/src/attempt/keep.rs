@@ -7,7 +7,7 @@ use media_api::id;
 use media_library::{AssetRecord, Change, blobs::Blob, check_version};
 use media_model::{
     Fault, FaultKind,
-    asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
+    asset::{Asset, AssetFile, AssetSource, AssetState, FileRole, NewAsset},
     info::MediaInfo,
     passage::Scenes,
     step::Step,
@@ -382,6 +382,10 @@ pub(super) async fn made(
     if matches!(&step.step, Step::Transcode(transcode) if transcode.play) {
         // The input may be a file that shows only a part of the asset.
         let record = attempt.tasks.parts.library.record(&asset).await.ok();
+        if record.as_ref().is_some_and(|record| is_unfinished_recording(&record.asset)) {
+            let cause = "play: the recording is not complete, and the rest would never be played";
+            return Err(Fault::new(FaultKind::InvalidParameter, cause));
+        }
         let whole = record.and_then(|record| record.asset.info);
         results.play(&asset, input, whole.as_ref().unwrap_or(info))?;
     }
@@ -389,6 +393,10 @@ pub(super) async fn made(
         results.effects.library.push(Change::Encrypt { asset, encryption: Some(encryption) });
     }
     Ok(results)
+}
+
+fn is_unfinished_recording(asset: &Asset) -> bool {
+    asset.state == AssetState::Uploading && asset.stream.is_some()
 }
 
 /// The id of an asset that a task makes, which is the same in every attempt.
