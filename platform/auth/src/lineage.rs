@@ -15,7 +15,7 @@ pub(crate) const BREAKOUT_CLAIM: &str = "stoaBreakout";
 /// Most sources of a link. Each host who came by a link adds two: that link, and themselves.
 pub const SOURCES_MAX: usize = 32;
 
-/// The sources of a token, all of which belong to its meeting.
+/// The sources of a token. They are looked up in the meeting that it is for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Lineage {
@@ -66,14 +66,11 @@ impl Token {
         self.flag(BREAKOUT_CLAIM)
     }
 
-    /// Notes a move within its meeting, or to another, where its sources are unknown.
+    /// Notes a move within its meeting, or to another. The lineage stays, for it may come back.
     pub(crate) fn note_move(&mut self, is_same_meeting: bool, is_into_breakout: bool) {
         self.other.remove(BREAKOUT_CLAIM);
         if is_same_meeting && is_into_breakout {
             self.other.insert(BREAKOUT_CLAIM.to_owned(), true.into());
-        }
-        if let Some(Lineage { seen, .. }) = self.lineage().filter(|_| !is_same_meeting) {
-            self.set_lineage(&Lineage { seen, ..Lineage::default() });
         }
     }
 

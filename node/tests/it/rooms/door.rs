@@ -212,3 +212,29 @@ fn a_host_whose_link_was_revoked_makes_links_only_in_the_call() {
         assert_eq!(make_link().await.status, 401);
     });
 }
+
+#[test]
+fn a_guest_who_was_moved_away_and_back_still_ends_with_the_link() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let _nurse = SignalSocket::join(&node, &join_token(HALL, "nurse")).await;
+        let _doctor = SignalSocket::join(&node, &join_token("annex", "doctor")).await;
+        let [patient] = LinkBearer::invite(&node, "guest", ["patient"]).await;
+        let visit = patient.enter(&node).await;
+
+        for (from, to) in [(HALL, "annex"), ("annex", HALL)] {
+            let video = json!({ "roomAdmin": true, "room": from, "destinationRoom": to });
+            let identity = visit.participant()["identity"].take();
+            let whereto = json!({ "room": from, "identity": identity, "destinationRoom": to });
+            let back_end = node.anonymous().with_claims(json!({ "video": video }));
+            back_end.twirp("RoomService/MoveParticipant", whereto).ok().await;
+        }
+        let back = visit.told("roomMoved", |moved| moved["room"]["name"] == HALL).await;
+        visit.leave("CLIENT_INITIATED").await;
+
+        let bearer = node.anonymous().with_token(string(&back["token"]));
+        assert_eq!(bearer.get("/v1/rooms/hall/notes").await.status, 200);
+        manage(&node, "DELETE", "invite-links/guest", Value::Null).await;
+        assert_eq!(bearer.get("/v1/rooms/hall/notes").await.status, 401);
+    });
+}
