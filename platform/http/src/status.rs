@@ -124,6 +124,7 @@ const fn status_of_chat(code: ErrorCode) -> StatusCode {
         | ErrorCode::AlreadyMember
         | ErrorCode::AttributeChanged
         | ErrorCode::KeyUsed
+        | ErrorCode::AlreadySent
         | ErrorCode::CounterOverflow
         | ErrorCode::OutOfOrder
         | ErrorCode::KeyReused => StatusCode::CONFLICT,
