@@ -160,12 +160,13 @@ fn extra_operation(extra: &Operation) -> Value {
         tus::describe(extra, operation);
     }
 
-    // Generated clients know the answer without the parameter by its released name.
+    // Generated clients know the answer by its released name, so the new field stands beside that.
     if extra.query.contains(&"erase")
-        && let Some(schema) =
+        && let Some(Value::Object(schema)) =
             operation.pointer_mut("/responses/200/content/application~1json/schema")
     {
-        *schema = json!({ "anyOf": [{ "$ref": "#/components/schemas/AccountDeletion" }, schema] });
+        let deletion = json!([{ "$ref": "#/components/schemas/AccountDeletion" }]);
+        schema.insert("allOf".to_owned(), deletion);
     }
     operation
 }
