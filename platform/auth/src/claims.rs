@@ -330,7 +330,7 @@ impl Token {
         // With `roomJoin` and a room, these two apply to that room alone.
         video.room_create = None;
         video.room_list = None;
-        self.note_move(is_same_meeting, room.main_room() != room.as_str());
+        self.note_move(room.main_room() != room.as_str());
     }
 
     /// This token with the rights and description a participant has now, valid until `exp` (seconds

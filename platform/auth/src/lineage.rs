@@ -67,9 +67,9 @@ impl Token {
     }
 
     /// Notes a move within its meeting, or to another. The lineage stays, for it may come back.
-    pub(crate) fn note_move(&mut self, is_same_meeting: bool, is_into_breakout: bool) {
+    pub(crate) fn note_move(&mut self, is_into_breakout: bool) {
         self.other.remove(BREAKOUT_CLAIM);
-        if is_same_meeting && is_into_breakout {
+        if is_into_breakout {
             self.other.insert(BREAKOUT_CLAIM.to_owned(), true.into());
         }
     }

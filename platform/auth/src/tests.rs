@@ -382,3 +382,15 @@ fn a_host_who_is_moved_does_not_manage_the_other_room() {
     token.move_to(&"yard".into());
     assert_eq!(token.video, Token::join("ada", "yard", NOW_S).video);
 }
+
+#[test]
+fn a_move_into_a_breakout_room_is_a_visit_from_whichever_meeting_it_comes() {
+    for from in ["hall", "lobby"] {
+        let mut token = Token::join("ada", from, NOW_S);
+        token.move_to(&"hall~breakout-0123456789abcdef".into());
+        assert!(token.is_of_breakout_visit(), "{from}");
+
+        token.move_to(&"hall".into());
+        assert!(!token.is_of_breakout_visit(), "{from}");
+    }
+}
