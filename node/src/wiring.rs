@@ -73,8 +73,7 @@ pub(crate) async fn serve(config: Config, host: Host) -> anyhow::Result<()> {
     let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let indexer = SearchIndexer::start(&config, &log, &index)?;
-    let chat =
-        start_chat(chat_config(&config, &log, media.calls), &gateway, &cluster, &log, &index);
+    let chat = start_chat(&config, media.calls, &gateway, &cluster, &log, &index);
     let services = ChatServices::start(&config, &shared.keys, cluster.mesh(), &log, &store, &chat)?;
     let upkeep = crate::upkeep::settings(&config, &join, &tls, index, services.erase_files());
     let gateway = gateway.with_chat(chat.clone()).with_endpoints(services.endpoints());
@@ -302,12 +301,14 @@ async fn listen(config: &Config, tls: &Tls, live: &LiveService) -> anyhow::Resul
 
 /// Chat's endpoints, and the tasks between them and the cluster.
 fn start_chat(
-    config: im_server::Config,
+    config: &Config,
+    calls: rooms_signal::open_rooms::OpenRooms,
     gateway: &Gateway,
     cluster: &ClusterHandle,
     log: &LogClient,
     index: &im_search::Index,
 ) -> Chat {
+    let config = chat_config(config, log, calls);
     let (mesh, cluster) = (cluster.mesh(), cluster.clone());
     let voters = move || {
         let nodes = cluster.status().nodes.into_iter();

@@ -173,7 +173,7 @@ test("a conversation that was hidden offline stays listed if a restored server h
 /** The messages and changes that the server has got, in order. */
 function writesOf({ heard }: Server): string[] {
   const names = ["threadFollow", "conversationHide", "conversationSet", "withdraw", "read"];
-  return heard.flatMap((frame) => frame["send"]?.content.text.text ?? names.filter((name) => name in frame));
+  return heard.flatMap((frame) => frame.send?.content.text.text ?? names.filter((name) => name in frame));
 }
 
 test("hiding and unfollowing keep their place among the waiting messages, also after a restart", async () => {
@@ -270,7 +270,10 @@ test("a waiting file is uploaded again only if the server has lost it", async ()
     const files = new Set<string>();
     let uploads = 0;
     const transport = async ({ method, url }: HttpRequest) => {
-      if (method === "POST") files.add(`f${(uploads += 1)}`);
+      if (method === "POST") {
+        uploads += 1;
+        files.add(`f${uploads}`);
+      }
       const id = method === "POST" ? `f${uploads}` : (url.split("/").at(-1) ?? "");
       return { status: files.has(id) ? 200 : 404, header: (name: string) => (name === "location" ? id : "5"), text: JSON.stringify({ content: { file: { file: { id } } } }) };
     };
