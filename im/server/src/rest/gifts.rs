@@ -36,7 +36,7 @@ const RESET: Operation = Operation::new(
     ("DELETE", PATH),
     None,
     "Done",
-    "Starts the ranking of a live chat's gifts anew. Back ends only.",
+    "Resets the ranking of a live chat's gifts. Back ends only.",
 );
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
