@@ -60,8 +60,12 @@ scenario("every node tells of a stopped node, its files and a lost majority, and
   await third.end();
   const wounded = await until("the stopped node to be named", async () => {
     const verdict = await health(first);
-    return verdict.summary.startsWith("Node 3 cannot be reached. Look at its log") && verdict;
+    // This machine's disk may be filling, which the lower nodes report first.
+    const worst = verdict.findings.find(({ kind }) => kind !== "diskFilling");
+    assert.match(`${worst.text} ${worst.action}`, /^Node 3 cannot be reached\. Look at its log/);
+    return verdict;
   });
+  assert.equal(wounded.summary, `${wounded.findings[0].text} ${wounded.findings[0].action}`);
   assert.equal(wounded.status, "warning");
   assert.deepEqual((await figures(first)).nodes.map(({ answers }) => answers), [true, true, false]);
 
