@@ -1,4 +1,5 @@
-//! Linters for the other languages: Biome for TypeScript and JavaScript, Ruff for Python.
+//! Linters for the other languages: Biome for TypeScript and JavaScript, Ruff for Python. Biome
+//! also formats the files that it lints, except the generated ones.
 //!
 //! Files that are older than the linters are exempt. The linters' own configuration lists them, so
 //! editors agree with CI and no history is needed. A listed file must exist: otherwise a new file
@@ -14,7 +15,7 @@ use crate::run::{at, command, run};
 const BIOME: &str = "tests/node_modules/.bin/biome";
 const RUFF: &str = "tests/.venv/bin/ruff";
 
-/// The file that `biome.json` extends, with the exempt files as `!path` in `linter.includes`.
+/// The file that `biome.json` extends, with the exempt files as `!path` in `files.includes`.
 const BIOME_EXEMPTIONS: &str = "tests/unlinted.json";
 /// Ruff's configuration, with the exempt files in `lint.exclude`.
 const RUFF_EXEMPTIONS: &str = "ruff.toml";
@@ -34,6 +35,16 @@ pub(crate) fn lint() -> Result<()> {
     outcomes.into_iter().collect()
 }
 
+/// Formats TypeScript and JavaScript, or with `check` only tells whether something would change.
+///
+/// # Errors
+///
+/// Biome is not installed or cannot parse a file, or the check finds a difference.
+pub(crate) fn format_scripts(check: bool) -> Result<()> {
+    let mode = if check { "--max-diagnostics=none" } else { "--write" };
+    run(&mut command(BIOME, &["format", mode]))
+}
+
 /// Fails unless every path that `parse` finds in the file `list` is a file. A pattern is none.
 fn check_exemptions(list: &str, parse: fn(&str) -> Result<Vec<String>>) -> Result<()> {
     let text = fs::read_to_string(at(list)).with_context(|| format!("cannot read {list}"))?;
@@ -46,8 +57,8 @@ fn check_exemptions(list: &str, parse: fn(&str) -> Result<Vec<String>>) -> Resul
 
 fn biome_exemptions(json: &str) -> Result<Vec<String>> {
     let config: Value = serde_json::from_str(json)?;
-    let includes = config.pointer("/linter/includes").and_then(Value::as_array);
-    let patterns = includes.context("there is no linter.includes")?;
+    let includes = config.pointer("/files/includes").and_then(Value::as_array);
+    let patterns = includes.context("there is no files.includes")?;
 
     let paths = patterns.iter().filter_map(|pattern| pattern.as_str()?.strip_prefix('!'));
     Ok(paths.map(String::from).collect())
@@ -67,7 +78,7 @@ mod tests {
 
     #[test]
     fn biome_exempts_the_negated_patterns() {
-        let json = r#"{ "linter": { "includes": ["**", "!web/a.ts", "!tests/b.mjs"] } }"#;
+        let json = r#"{ "files": { "includes": ["**", "!web/a.ts", "!tests/b.mjs"] } }"#;
         assert_eq!(biome_exemptions(json).unwrap(), ["web/a.ts", "tests/b.mjs"]);
         assert!(biome_exemptions("{}").is_err());
     }

@@ -14,7 +14,7 @@
 //! - [`parts`]: the parts of the product, with their sources and scenarios
 //! - [`features`]: the check that all crates share one build of each library
 //! - [`tidy`]: the rules of the workspace as tests
-//! - [`lint`]: the linters of TypeScript, JavaScript and Python
+//! - [`lint`]: the linters of TypeScript, JavaScript and Python, and the formatter of the first two
 //! - [`profile`]: the ways to compile the programs
 //! - [`release`]: the programs as they are given out
 //! - [`package`]: Debian packages, archives and images of them, and the chat SDKs
@@ -102,7 +102,7 @@ enum Task {
         #[arg(long)]
         keys: bool,
     },
-    /// Formats everything, imports included.
+    /// Formats Rust with its imports, TypeScript and JavaScript.
     Fmt {
         /// Only tells whether something would change.
         #[arg(long)]
@@ -148,7 +148,7 @@ fn main() -> ExitCode {
         Task::Ci => check::check(&check::Options::default()),
         Task::Tidy => tidy::tidy(),
         Task::Reference { keys } => reference::write(keys),
-        Task::Fmt { check } => run::run(&mut run::fmt(check)),
+        Task::Fmt { check } => format_sources(check),
         Task::Doc => run::run(&mut run::doc()),
         Task::Fuzz { target, seconds } => fuzz::fuzz(&target, seconds),
         Task::Sweep(sweep) => sweep::sweep(&sweep),
@@ -161,6 +161,12 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn format_sources(check: bool) -> anyhow::Result<()> {
+    run::run(&mut run::fmt(check))?;
+    needs::npm_packages("tests")?;
+    lint::format_scripts(check)
 }
 
 fn pages() -> anyhow::Result<()> {

@@ -59,7 +59,7 @@ const SOLO_FOLDER: &str = "tests/solo/";
 pub(super) const STEPS: &[Step] = &[
     own("install", When::Always(|_| true), |_, _| needs::for_tests()).needed(),
     own("tidy", When::Always(|_| true), |_, _| tidy::tidy()),
-    own("fmt", When::Always(has_crates), |_, _| run(&mut fmt(true))),
+    own("fmt", When::Always(|_| true), |_, _| formatting()),
     own("lint", When::Always(|_| true), |_, _| lint::lint()),
     own("features", When::Change(|it| it.has_step("features")), |_, _| features::check()),
     own("web", When::Always(|it| it.has_step("web")), |_, results| web(results)),
@@ -116,6 +116,13 @@ impl Scope {
 
 fn package_arguments(names: &BTreeSet<String>) -> Vec<String> {
     names.iter().map(|name| format!("--package={name}")).collect()
+}
+
+/// Checks both languages, the second even if the first fails.
+fn formatting() -> Result<()> {
+    let rust = run(&mut fmt(true));
+    let scripts = lint::format_scripts(true);
+    rust.and(scripts)
 }
 
 fn web(results: &mut Results) -> Result<()> {
