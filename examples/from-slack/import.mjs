@@ -29,7 +29,9 @@ const count = (what) => totals.set(what, (totals.get(what) ?? 0) + 1);
 async function request(method, path, body) {
   const headers = { authorization: `Bearer ${STOA_TOKEN}`, "content-type": "application/json" };
   for (let attempt = 1; ; attempt += 1) {
-    const response = await fetch(`${STOA_URL}/v1${path}`, { method, headers, body: JSON.stringify(body) }).catch((error) => error);
+    const response = await fetch(`${STOA_URL}/v1${path}`, { method, headers, body: JSON.stringify(body) }).catch(
+      (error) => error,
+    );
     if (response.ok) return response.json();
 
     const mayPass = response instanceof Error || response.status === 429 || response.status >= 500;
@@ -76,7 +78,8 @@ function* messageBatches(rows) {
     const bytes = Buffer.byteLength(JSON.stringify(needed));
     const users = needed.flatMap(usersOf);
     // A dry run also names the accounts of the owner, or of both users.
-    const isFull = () => Math.max(batch.all.size, batch.users.size + users.length) + 2 > ROWS_MAX || batch.bytes + bytes > BYTES_MAX;
+    const isFull = () =>
+      Math.max(batch.all.size, batch.users.size + users.length) + 2 > ROWS_MAX || batch.bytes + bytes > BYTES_MAX;
     if (batch === undefined || isFull()) {
       if (batch) yield batch;
       batch = { roots: [], rows: [], all: new Set(), users: new Set(), bytes: 0 };
@@ -101,21 +104,28 @@ function contextOf({ group, members }, users) {
 async function isOurs({ id, kind, owner, createdAt }) {
   const found = await request("GET", `/groups/${id}`);
   // JSON leaves out the default kind.
-  return (found.kind ?? "GROUP_KIND_PRIVATE") === kind && (createdAt > 0 ? Number(found.createdAt) === createdAt : found.owner === owner);
+  return (
+    (found.kind ?? "GROUP_KIND_PRIVATE") === kind &&
+    (createdAt > 0 ? Number(found.createdAt) === createdAt : found.owner === owner)
+  );
 }
 
 /** Returns whether the group is there. */
 async function importGroup(conversation) {
   const { group, label, members } = conversation;
   let [result] = await send("/groups", "groups", [group], contextOf(conversation, []));
-  if (result.outcome === "exists" && !(await isOurs(group))) result = { outcome: "refused", message: `another group has the id ${group.id}` };
+  if (result.outcome === "exists" && !(await isOurs(group)))
+    result = { outcome: "refused", message: `another group has the id ${group.id}` };
   report("groups", [result], () => label);
   if (result.outcome === "refused") return false;
 
   const others = members.filter((user) => user !== group.owner);
   for (const users of chunks(others, ROWS_MAX - 1)) {
     const rows = users.map((user) => ({ user, joinedAt: group.createdAt }));
-    const results = await send(`/groups/${group.id}/members`, "members", rows, { ...contextOf(conversation, users), group: group.id });
+    const results = await send(`/groups/${group.id}/members`, "members", rows, {
+      ...contextOf(conversation, users),
+      group: group.id,
+    });
     report("members", results, (index) => `${users[index]} in ${label}`);
   }
   return true;
@@ -125,12 +135,18 @@ async function importMessages(conversation, all) {
   for (const { roots, rows, users } of messageBatches(all)) {
     const context = { ...contextOf(conversation, users), conversation: conversation.id };
     const messages = [...roots.sort((one, other) => one.at - other.at), ...rows];
-    const results = await send(`/conversations/${conversation.id}/messages`, "messages", messages, context).catch((error) => {
-      // One of its two users is deleted. The other conversations go on.
-      if (error.status !== 404 || isDryRun) throw error;
-      return messages.map(() => ({ outcome: "refused", message: error.message }));
-    });
-    report("messages", results.slice(roots.length), (index) => `${conversation.label} at ${new Date(rows[index].at).toISOString()}`);
+    const results = await send(`/conversations/${conversation.id}/messages`, "messages", messages, context).catch(
+      (error) => {
+        // One of its two users is deleted. The other conversations go on.
+        if (error.status !== 404 || isDryRun) throw error;
+        return messages.map(() => ({ outcome: "refused", message: error.message }));
+      },
+    );
+    report(
+      "messages",
+      results.slice(roots.length),
+      (index) => `${conversation.label} at ${new Date(rows[index].at).toISOString()}`,
+    );
   }
 }
 

@@ -34,7 +34,8 @@ export const senderOf = (record) => record.user || record.comment?.user || recor
  * A cmid follows from Slack's `ts`, so that a second run sends the same rows.
  */
 export function messageRows(conversation, records, names, leaveOut) {
-  const cmid = (ts, part) => createHash("sha256").update(`${conversation.source.id} ${ts} ${part}`).digest().toString("base64", 0, 16);
+  const cmid = (ts, part) =>
+    createHash("sha256").update(`${conversation.source.id} ${ts} ${part}`).digest().toString("base64", 0, 16);
   const mayWrite = (user) => conversation.group !== undefined || conversation.members.includes(user);
   const pins = new Set((conversation.source.pins ?? []).map(({ id }) => id));
   const roots = new Map();
@@ -109,7 +110,8 @@ function markupOf({ text, changes, comment, blocks, attachments, files }) {
 /** Slack's messages can be longer than Stoa's. */
 function textParts(text) {
   const parts = [];
-  for (let rest = text; rest.trim() !== ""; rest = rest.slice(parts.at(-1).length)) parts.push(clip(rest, TEXT_BYTES_MAX));
+  for (let rest = text; rest.trim() !== ""; rest = rest.slice(parts.at(-1).length))
+    parts.push(clip(rest, TEXT_BYTES_MAX));
   return parts;
 }
 

@@ -67,8 +67,12 @@ try {
   await enroll(node, ["bob"]);
   await importConversations(node, "ada", Number(flags.conversations));
 
-  console.log(`${flags.conversations} conversations, a screen of ${SCREEN.rows}; median (worst) of ${flags.rounds} rounds in ms\n`);
-  console.log("| client | login to first screen | send during the sync | login to end of sync | first screen from the store |");
+  console.log(
+    `${flags.conversations} conversations, a screen of ${SCREEN.rows}; median (worst) of ${flags.rounds} rounds in ms\n`,
+  );
+  console.log(
+    "| client | login to first screen | send during the sync | login to end of sync | first screen from the store |",
+  );
   console.log("|---|---|---|---|---|");
 
   for (const name of flags.clients.split(",")) {

@@ -84,7 +84,8 @@ const sides = [
   { name: "earlier", program: programs[0] },
   { name: "current", program: programs[1] },
 ];
-if (options["livekit-server"]) sides.push({ name: "LiveKit", program: resolve(options["livekit-server"]), isLiveKit: true });
+if (options["livekit-server"])
+  sides.push({ name: "LiveKit", program: resolve(options["livekit-server"]), isLiveKit: true });
 for (const { program } of sides) {
   if (!existsSync(program)) refuse(`${program} does not exist`);
 }
@@ -147,7 +148,12 @@ for (const name of chosen) {
 }
 
 console.log(`\n${sides.map(({ name, program }) => `${name}: ${program}`).join("\n")}\n`);
-console.log(table(sides.map(({ name }) => name), rows));
+console.log(
+  table(
+    sides.map(({ name }) => name),
+    rows,
+  ),
+);
 if (notes.length > 0) console.log(`\n${notes.map((note) => `- ${note}`).join("\n")}`);
 // Sockets of a failed run may still be open.
 process.exit();

@@ -54,8 +54,10 @@ const later = (thing) => {
 };
 
 const sum = (/** @type {number[]} */ numbers) => numbers.reduce((a, b) => a + b, 0);
-const longestPause = (/** @type {Viewer[]} */ viewers) => `${(Math.max(...viewers.map(({ pauseMs }) => pauseMs)) / 1000).toFixed(2)} s`;
-const kbpsOf = (/** @type {import("./edges/clip.mjs").Clip} */ { frames, fps }) => (Buffer.concat(frames).length * 8 * fps) / frames.length / 1000;
+const longestPause = (/** @type {Viewer[]} */ viewers) =>
+  `${(Math.max(...viewers.map(({ pauseMs }) => pauseMs)) / 1000).toFixed(2)} s`;
+const kbpsOf = (/** @type {import("./edges/clip.mjs").Clip} */ { frames, fps }) =>
+  (Buffer.concat(frames).length * 8 * fps) / frames.length / 1000;
 const edgeOf = async (/** @type {Server[]} */ upstreams) => later(await startEdge(upstreams));
 const printRow = (/** @type {Array<string | number>} */ ...cells) => console.log(`| ${cells.join(" | ")} |`);
 
@@ -116,7 +118,9 @@ async function measure(servers, viewers, ms = seconds * 1000) {
  * @param {number} framesExpected
  */
 function playing(viewers, framesExpected) {
-  const faults = viewers.flatMap(({ fault, frames }) => fault ?? (frames < FRAMES_SHARE_MIN * framesExpected ? "too few frames" : []));
+  const faults = viewers.flatMap(
+    ({ fault, frames }) => fault ?? (frames < FRAMES_SHARE_MIN * framesExpected ? "too few frames" : []),
+  );
   if (faults.length) process.exitCode = 1;
 
   const causes = [...new Set(faults)].map((fault) => `${fault}: ${faults.filter((other) => other === fault).length}`);
@@ -129,7 +133,9 @@ function playing(viewers, framesExpected) {
  */
 function bytesSent(node) {
   const sockets = execFileSync("ss", ["-tinHO", "state", "established", `sport = :${node.base}`], { encoding: "utf8" });
-  return new Map([...sockets.matchAll(/^(?:\S+ +){3}(\S+).* bytes_acked:(\d+)/gm)].map(([, peer, bytes]) => [peer, Number(bytes)]));
+  return new Map(
+    [...sockets.matchAll(/^(?:\S+ +){3}(\S+).* bytes_acked:(\d+)/gm)].map(([, peer, bytes]) => [peer, Number(bytes)]),
+  );
 }
 
 /**
@@ -153,7 +159,9 @@ async function tiers() {
   await later(new Publisher()).start(origin, "show", clip);
   await measuredTime(SETTLE_MS);
 
-  console.log(`\nOne stream of ${kbpsOf(clip).toFixed(0)} kbit/s, ${UPPER_EDGES} upper edges, and FLV viewers at ${LOWER_EDGES} lower edges.`);
+  console.log(
+    `\nOne stream of ${kbpsOf(clip).toFixed(0)} kbit/s, ${UPPER_EDGES} upper edges, and FLV viewers at ${LOWER_EDGES} lower edges.`,
+  );
   printHead("viewers that play", "counted", "copies from the origin", "its kbit/s", "its CPU", "CPU of all edges");
   const viewers = [];
   for (const count of values.viewers.split(",").map(Number)) {
@@ -163,13 +171,28 @@ async function tiers() {
     const before = bytesSent(origin);
     const [originCpu, ...edgeCpu] = await measure([origin, ...upper, ...lower], viewers);
     const bytes = sum([...bytesSent(origin)].map(([peer, sent]) => sent - (before.get(peer) ?? 0)));
-    const costs = [((bytes * 8) / seconds / 1000).toFixed(0), `${originCpu.toFixed(1)} %`, `${sum(edgeCpu).toFixed(1)} %`];
-    printRow(playing(viewers, seconds * clip.fps), await countedViewers(origin), await metric(origin, "stoa_edge_copies"), ...costs);
+    const costs = [
+      ((bytes * 8) / seconds / 1000).toFixed(0),
+      `${originCpu.toFixed(1)} %`,
+      `${sum(edgeCpu).toFixed(1)} %`,
+    ];
+    printRow(
+      playing(viewers, seconds * clip.fps),
+      await countedViewers(origin),
+      await metric(origin, "stoa_edge_copies"),
+      ...costs,
+    );
   }
 
   printHead("an upper edge is", "viewers that go on", "longest pause", "most frames skipped");
-  for (const [failure, signal] of [["killed", "SIGKILL"], ["frozen", "SIGSTOP"]]) {
-    await until("the lower edges to use the first upper one", async () => (await metric(upper[0], "stoa_edge_links")) === LOWER_EDGES / UPPER_EDGES);
+  for (const [failure, signal] of [
+    ["killed", "SIGKILL"],
+    ["frozen", "SIGSTOP"],
+  ]) {
+    await until(
+      "the lower edges to use the first upper one",
+      async () => (await metric(upper[0], "stoa_edge_links")) === LOWER_EDGES / UPPER_EDGES,
+    );
     await measuredTime(SETTLE_MS);
 
     upper[0].child.kill(signal);
@@ -204,7 +227,9 @@ async function streams() {
   const cpu = await measure(servers, viewers);
   const memory = await Promise.all(servers.map((server) => server.memory()));
 
-  console.log(`\n${count} streams of ${kbpsOf(clip).toFixed(1)} kbit/s and ${clip.fps} fps, each with one FLV viewer at an edge.`);
+  console.log(
+    `\n${count} streams of ${kbpsOf(clip).toFixed(1)} kbit/s and ${clip.fps} fps, each with one FLV viewer at an edge.`,
+  );
   printHead("streams that play", "slowest start", "longest pause", "viewers counted at the origin");
   printRow(playing(viewers, seconds * clip.fps), slowestStart, longestPause(viewers), await countedViewers(origin));
 
@@ -213,7 +238,13 @@ async function streams() {
     const name = nodes.includes(server) ? ["origin", "the edges' node"][index] : "edge";
     const held = await metric(server, server === origin ? "stoa_live_streams" : "stoa_live_remote_streams");
     const megabytes = [idle[index], memory[index]].map((bytes) => `${(bytes / 1e6).toFixed(0)} MB`);
-    printRow(name, held, `${cpu[index].toFixed(1)} %`, ...megabytes, `${((memory[index] - idle[index]) / held / 1000).toFixed(0)} kB`);
+    printRow(
+      name,
+      held,
+      `${cpu[index].toFixed(1)} %`,
+      ...megabytes,
+      `${((memory[index] - idle[index]) / held / 1000).toFixed(0)} kB`,
+    );
   }
 }
 

@@ -44,7 +44,9 @@ async function importConversation(node, pair, length) {
     const row = (_, n) => ({ cmid: newCmid(), sender: pair[n % 2], content: text(sentence()) });
     const body = { messages: Array.from({ length: Math.min(IMPORT_MAX, length - from) }, row) };
     // A node at its limit may refuse a request, and the keys make a repetition harmless.
-    const { rows } = await until("an import", () => ask(node, "POST", `/conversations/${privately(...pair)}/messages/import`, body));
+    const { rows } = await until("an import", () =>
+      ask(node, "POST", `/conversations/${privately(...pair)}/messages/import`, body),
+    );
     const refused = rows.find((one) => one.outcome === "refused");
     if (refused) throw new Error(JSON.stringify(refused));
   }
@@ -106,7 +108,11 @@ try {
 
   const during = await measure(`erasing ${erased} of ${messages} messages`, senders, async () => {
     await ask(node, "DELETE", `/accounts/${PERSON}?erase=true`);
-    await until("the erasure", async () => (await ask(node, "GET", `/erasures/${PERSON}`)).state === "erased", WITHIN_MS);
+    await until(
+      "the erasure",
+      async () => (await ask(node, "GET", `/erasures/${PERSON}`)).state === "erased",
+      WITHIN_MS,
+    );
   });
   console.log(`| p99 beside the usual | ${(during / usual).toFixed(2)} times |`);
   if (during > SLOWDOWN_MAX * usual) process.exitCode = 1;

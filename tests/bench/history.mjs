@@ -52,7 +52,8 @@ const elapsed = (since) => `${((performance.now() - since) / 1_000).toFixed(1)} 
 /** @type {(bytes: number) => string} */
 const gigabytes = (bytes) => `${(bytes / 1e9).toFixed(2)} GB`;
 /** @type {(node: StoaNode, cpuBefore?: number) => Promise<string>} */
-const usage = async (node, cpuBefore = 0) => `${((await node.cpu()) - cpuBefore).toFixed(1)} s of CPU, at most ${takePeakMemory(node)} MiB`;
+const usage = async (node, cpuBefore = 0) =>
+  `${((await node.cpu()) - cpuBefore).toFixed(1)} s of CPU, at most ${takePeakMemory(node)} MiB`;
 
 /** @type {(data: string, env?: Record<string, string>) => Promise<StoaNode>} */
 function start(data, env = {}) {
@@ -109,7 +110,10 @@ async function cost(full, load) {
   const emptyLoad = await Load.start(empty, Number(options.rate));
   await measuredTime(WARM_UP_MS);
 
-  const [emptyUs, fullUs] = await Promise.all([messageCost("empty", empty, emptyLoad), messageCost("full", full, load)]);
+  const [emptyUs, fullUs] = await Promise.all([
+    messageCost("empty", empty, emptyLoad),
+    messageCost("full", full, load),
+  ]);
   row("CPU a message, full against empty", (fullUs / emptyUs).toFixed(2));
   await emptyLoad.stop();
   await empty.stop();
@@ -126,8 +130,15 @@ async function messageCost(name, node, load) {
   await measuredTime(Number(options.seconds) * 1_000);
 
   const { acknowledged, summary } = load.take();
-  const [all, apply, flush] = (await cpu()).map((seconds, n) => Math.round(((seconds - before[n]) / acknowledged) * 1e6));
-  row(`CPU a message, ${name}`, `${all} us, of it ${apply} to apply and ${flush} to flush`, `at most ${takePeakMemory(node)} MiB`, summary);
+  const [all, apply, flush] = (await cpu()).map((seconds, n) =>
+    Math.round(((seconds - before[n]) / acknowledged) * 1e6),
+  );
+  row(
+    `CPU a message, ${name}`,
+    `${all} us, of it ${apply} to apply and ${flush} to flush`,
+    `at most ${takePeakMemory(node)} MiB`,
+    summary,
+  );
   return all;
 }
 
@@ -138,7 +149,13 @@ async function backup(full, load) {
   const since = performance.now();
   await stoa("backup", file, "--url", full.http);
 
-  row("backup, written and verified", elapsed(since), gigabytes(statSync(file).size), await usage(full, cpu), load.take().summary);
+  row(
+    "backup, written and verified",
+    elapsed(since),
+    gigabytes(statSync(file).size),
+    await usage(full, cpu),
+    load.take().summary,
+  );
   rmSync(file);
 }
 
@@ -156,7 +173,9 @@ async function newNode(full, load) {
 
   const { conversation, seq } = await until("a message", () => load.last);
   const hasMessage = async () => {
-    const page = await ok(node, "GET", `/conversations/${conversation}/messages?from=${seq}&limit=1`, { token: backendToken() });
+    const page = await ok(node, "GET", `/conversations/${conversation}/messages?from=${seq}&limit=1`, {
+      token: backendToken(),
+    });
     return page.messages?.[0]?.seq === seq;
   };
   await until("the last message at the new node", hasMessage, WITHIN_MS);

@@ -35,7 +35,8 @@ export async function startLiveKit(program, folder) {
   process.on("exit", () => child.kill("SIGKILL"));
 
   await until("LiveKit's server to answer", () => {
-    if (child.exitCode !== null) throw Object.assign(new Error(`LiveKit's server ended with ${child.exitCode}`), { fatal: true });
+    if (child.exitCode !== null)
+      throw Object.assign(new Error(`LiveKit's server ended with ${child.exitCode}`), { fatal: true });
     return fetch(`http://127.0.0.1:${port}/`);
   });
 

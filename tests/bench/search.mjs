@@ -62,7 +62,8 @@ function percentiles(timesMs) {
 }
 
 /** @type {(node: StoaNode) => Promise<boolean>} */
-const indexed = (node) => until("the index", async () => (await metric(node, "stoa_im_search_index_complete")) === 1, WITHIN_MS);
+const indexed = (node) =>
+  until("the index", async () => (await metric(node, "stoa_im_search_index_complete")) === 1, WITHIN_MS);
 
 /**
  * Imports one conversation after the other, each spread over a year. That is the hard case: no part of the index can
@@ -73,7 +74,10 @@ async function fill(node, messages) {
   const users = ["many", "few", ...PEERS];
   for (let from = 0; from < users.length; from += IMPORT_MAX) await enroll(node, users.slice(from, from + IMPORT_MAX));
 
-  const pairs = PEERS.flatMap((peer, n) => [[peer, "many"], [peer, n < PEERS_OF_FEW ? "few" : PEERS[n - 1]]]);
+  const pairs = PEERS.flatMap((peer, n) => [
+    [peer, "many"],
+    [peer, n < PEERS_OF_FEW ? "few" : PEERS[n - 1]],
+  ]);
   const each = Math.ceil(messages / pairs.length);
   const waiting = pairs.values();
   const importer = async () => {
@@ -127,23 +131,39 @@ async function measureSearches(start) {
   const size = (await metric(node, "stoa_im_search_index_bytes")) / 1e6;
   const written = await metric(node, "stoa_im_search_index_messages");
   const seconds = (performance.now() - since) / 1_000;
-  row(`importing and indexing ${options.messages} messages`, `${seconds.toFixed(0)} s`, `${size.toFixed(0)} MB for the ${written} in files`);
+  row(
+    `importing and indexing ${options.messages} messages`,
+    `${seconds.toFixed(0)} s`,
+    `${size.toFixed(0)} MB for the ${written} in files`,
+  );
 
   const all = [];
-  for (const [name, share] of [["many", "half"], ["few", "0.5 %"]]) {
+  for (const [name, share] of [
+    ["many", "half"],
+    ["few", "0.5 %"],
+  ]) {
     const user = await Chatter.connect(node, name);
     for (const [kind, query] of Object.entries(QUERIES)) {
       const runs = [];
       while (runs.length < Number(options.searches)) runs.push(await timeSearch(user, query()));
 
-      const mean = (/** @type {"found" | "requests"} */ key) => (runs.reduce((sum, run) => sum + run[key], 0) / runs.length).toFixed(1);
+      const mean = (/** @type {"found" | "requests"} */ key) =>
+        (runs.reduce((sum, run) => sum + run[key], 0) / runs.length).toFixed(1);
       const timesMs = runs.map(({ ms }) => ms);
-      row(`${kind}, seeing ${share} of the messages`, percentiles(timesMs), `${mean("found")} found in ${mean("requests")} requests`);
+      row(
+        `${kind}, seeing ${share} of the messages`,
+        percentiles(timesMs),
+        `${mean("found")} found in ${mean("requests")} requests`,
+      );
       all.push(...timesMs);
     }
     await user.close();
   }
-  row(`all ${all.length} searches (goal: p99 50 ms)`, percentiles(all), `${await node.counted("stoa_im_searches_total", "method", "scan")} by scan`);
+  row(
+    `all ${all.length} searches (goal: p99 50 ms)`,
+    percentiles(all),
+    `${await node.counted("stoa_im_searches_total", "method", "scan")} by scan`,
+  );
 }
 
 /** @type {(node: StoaNode) => Promise<Chatter[]>} */
@@ -159,13 +179,15 @@ async function connectSenders(node) {
 async function sendAll(senders, texts) {
   const timesMs = [];
   const waiting = texts.values();
-  await Promise.all(senders.map(async (sender) => {
-    for (const words of waiting) {
-      const since = performance.now();
-      await sender.send(PEERS[between(SENDERS, 2 * SENDERS)], words);
-      timesMs.push(performance.now() - since);
-    }
-  }));
+  await Promise.all(
+    senders.map(async (sender) => {
+      for (const words of waiting) {
+        const since = performance.now();
+        await sender.send(PEERS[between(SENDERS, 2 * SENDERS)], words);
+        timesMs.push(performance.now() - since);
+      }
+    }),
+  );
   return timesMs;
 }
 
@@ -184,7 +206,8 @@ async function measureSends(start) {
 
   for (let turn = 0; turn < TURNS; turn += 1) {
     const texts = Array.from({ length: Math.ceil(Number(options.sends) / TURNS) }, sentence);
-    for (const side of turn % 2 ? sides.toReversed() : sides) side.timesMs = side.timesMs.concat(await sendAll(side.senders, texts));
+    for (const side of turn % 2 ? sides.toReversed() : sides)
+      side.timesMs = side.timesMs.concat(await sendAll(side.senders, texts));
   }
   await rests("the index", () => metric(sides[1].node, "stoa_im_search_index_bytes"));
 
@@ -195,7 +218,11 @@ async function measureSends(start) {
     await Promise.all(senders.map((sender) => sender.close()));
   }
   const written = await metric(sides[1].node, "stoa_im_search_index_messages");
-  row("the index adds to a send (goal: under 10 %)", `${((costs[1] / costs[0] - 1) * 100).toFixed(1)} % of CPU`, `${written} messages reached its files`);
+  row(
+    "the index adds to a send (goal: under 10 %)",
+    `${((costs[1] / costs[0] - 1) * 100).toFixed(1)} % of CPU`,
+    `${written} messages reached its files`,
+  );
 }
 
 for (const part of parts) {

@@ -42,9 +42,14 @@ export class App {
   async command(name, fields = {}) {
     this.#adapter ??= await this.#client.start(this.#context);
 
-    const response = await within(`the response to ${name}`, this.#adapter.request({ do: name, ...fields }), this.#withinMs);
+    const response = await within(
+      `the response to ${name}`,
+      this.#adapter.request({ do: name, ...fields }),
+      this.#withinMs,
+    );
     if (name !== "state") this.#context.log(`app: ${name} ${JSON.stringify(fields)}: ${JSON.stringify(response)}`);
-    if (response.error !== undefined) throw Object.assign(fatal(`${name} failed: ${response.error}`), { isRefusal: true });
+    if (response.error !== undefined)
+      throw Object.assign(fatal(`${name} failed: ${response.error}`), { isRefusal: true });
 
     return { ...response.ok, ms: response.ms };
   }
@@ -60,7 +65,15 @@ export class App {
     this.user = user;
 
     const password = login === "password" ? passwordOf(user) : undefined;
-    const options = { folder: this.#context.folder, url: this.#url, user, device: "app", login, password, rows: CONVERSATIONS_MAX };
+    const options = {
+      folder: this.#context.folder,
+      url: this.#url,
+      user,
+      device: "app",
+      login,
+      password,
+      rows: CONVERSATIONS_MAX,
+    };
     return this.command("open", { ...options, ...fields });
   }
 
@@ -94,7 +107,12 @@ export class App {
   /** `how` is `send` or `sendFile`. */
   async send(how, fields) {
     const result = await this.command(how, fields);
-    this.sends.push({ user: this.user, conversation: fields.conversation, cmid: result.cmid, text: fields.text ?? fields.name });
+    this.sends.push({
+      user: this.user,
+      conversation: fields.conversation,
+      cmid: result.cmid,
+      text: fields.text ?? fields.name,
+    });
     return result;
   }
 

@@ -133,9 +133,12 @@ export class FaultProxy {
   /** Runs `forward` after the delay, and after all that came before it, also if the delay has shrunk since. */
   afterDelay(forward) {
     const due = this.delayMs > 0 && new Promise((resolve) => protocolTimer(this.delayMs, resolve));
-    this.#delayed = this.#delayed.then(() => due).then(forward).catch((error) => {
-      this.failure ??= error;
-    });
+    this.#delayed = this.#delayed
+      .then(() => due)
+      .then(forward)
+      .catch((error) => {
+        this.failure ??= error;
+      });
   }
 
   note(direction, frame) {
@@ -163,14 +166,22 @@ export class FaultProxy {
     connection.on("error", () => upstream.terminate());
     upstream.on("error", () => connection.destroy());
     upstream.on("unexpected-response", (_, { statusCode, statusMessage }) => {
-      connection.end(`HTTP/1.1 ${statusCode} ${statusMessage}\r\ncontent-length: 0\r\n\r\n`, () => upstream.terminate());
+      connection.end(`HTTP/1.1 ${statusCode} ${statusMessage}\r\ncontent-length: 0\r\n\r\n`, () =>
+        upstream.terminate(),
+      );
     });
 
     upstream.on("open", () => {
       if (connection.destroyed) return upstream.terminate();
 
-      const acceptor = new WebSocketServer({ noServer: true, autoPong: false, handleProtocols: () => upstream.protocol });
-      acceptor.handleUpgrade(request, connection, head, (client) => this.#relays.push(new SocketRelay(this, client, upstream)));
+      const acceptor = new WebSocketServer({
+        noServer: true,
+        autoPong: false,
+        handleProtocols: () => upstream.protocol,
+      });
+      acceptor.handleUpgrade(request, connection, head, (client) =>
+        this.#relays.push(new SocketRelay(this, client, upstream)),
+      );
     });
   }
 

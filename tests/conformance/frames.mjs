@@ -20,7 +20,9 @@ namespace.resolveAll();
 /** The frames of one WebSocket message, with batches flattened. `side` is `client` or `server`. */
 export function decode(side, data, isBinary) {
   const type = frameTypes[side];
-  const frame = isBinary ? type.toObject(type.decode(data), { longs: String, enums: String, bytes: String }) : JSON.parse(data);
+  const frame = isBinary
+    ? type.toObject(type.decode(data), { longs: String, enums: String, bytes: String })
+    : JSON.parse(data);
   return frame.batch ? (frame.batch.frames ?? []) : [frame];
 }
 
@@ -42,7 +44,10 @@ export function fromTheFuture(value, type = frameTypes.server) {
     const { resolvedType, map, repeated } = type.fields[key];
     if (map || !(resolvedType instanceof protobuf.Type)) return [key, inner];
 
-    return [key, repeated ? inner.map((item) => fromTheFuture(item, resolvedType)) : fromTheFuture(inner, resolvedType)];
+    return [
+      key,
+      repeated ? inner.map((item) => fromTheFuture(item, resolvedType)) : fromTheFuture(inner, resolvedType),
+    ];
   });
   return { futureField: "ignore me", ...Object.fromEntries(entries) };
 }

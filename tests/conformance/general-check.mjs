@@ -17,7 +17,9 @@ export async function generalCheck(run) {
 
   await run.waitFor("the client to catch up and empty its outbox", async () => {
     const state = await run.app.state();
-    const unsent = Object.values(state.timelines).flat().filter((message) => message.status !== "sent");
+    const unsent = Object.values(state.timelines)
+      .flat()
+      .filter((message) => message.status !== "sent");
     return difference({ ...state, unsent }, { connection: "online", synced: true, unsent: [] }, "state");
   });
   await run.waitFor("each send to be stored once, in order", () => sendsDifference(run));
@@ -68,7 +70,9 @@ export async function converge(run, { wholeHistory = false } = {}) {
 async function storedMessages(node, conversation) {
   const messages = [];
   for (let from = 1; from; ) {
-    const page = await ok(node, "GET", `/conversations/${conversation}/messages?from=${from}&limit=100`, { token: backendToken() });
+    const page = await ok(node, "GET", `/conversations/${conversation}/messages?from=${from}&limit=100`, {
+      token: backendToken(),
+    });
     messages.push(...(page.messages ?? []));
     from = page.next;
   }
@@ -84,15 +88,22 @@ async function sendsDifference(run) {
     const users = new Set(made.map((send) => send.user));
 
     // By sender and not by cmid, so that a copy under a new cmid counts too.
-    const isByApp = (message) => users.has(message.sender) && !message.content?.tip && !run.otherCmids.has(hexCmid(message.cmid));
+    const isByApp = (message) =>
+      users.has(message.sender) && !message.content?.tip && !run.otherCmids.has(hexCmid(message.cmid));
     const stored = (await storedMessages(run.node, conversation)).filter(isByApp);
 
-    const actual = stored.map((message) => ({ text: describe(message).text, user: message.sender, cmid: hexCmid(message.cmid) }));
+    const actual = stored.map((message) => ({
+      text: describe(message).text,
+      user: message.sender,
+      cmid: hexCmid(message.cmid),
+    }));
     const expected = made.map(({ text, user, cmid }, index) => {
       const isChanged = stored[index]?.gone || stored[index]?.edits;
       return isChanged ? { user, cmid } : { text, user, cmid };
     });
-    const found = difference(actual, expected, `the server's copy of the sends to ${conversation}`) ?? (await filesDifference(run, stored));
+    const found =
+      difference(actual, expected, `the server's copy of the sends to ${conversation}`) ??
+      (await filesDifference(run, stored));
     if (found) return found;
   }
   return undefined;

@@ -8,7 +8,8 @@ const IMPORTS_IN_FLIGHT = 50;
 /** The same contacts serve all accounts of a node. */
 const contact = (index) => `contact-${index}`;
 
-const chunks = (items, size) => Array.from({ length: Math.ceil(items.length / size) }, (_, index) => items.slice(index * size, (index + 1) * size));
+const chunks = (items, size) =>
+  Array.from({ length: Math.ceil(items.length / size) }, (_, index) => items.slice(index * size, (index + 1) * size));
 
 /** Gives a user `count` private conversations, each with one message from the peer. */
 export async function importConversations(node, user, count) {
@@ -21,10 +22,15 @@ export async function importConversations(node, user, count) {
   }
 
   for (const some of chunks(contacts, IMPORTS_IN_FLIGHT)) {
-    await Promise.all(some.map(async (sender) => {
-      const messages = [{ sender, cmid: newCmid(), content: text(`hello from ${sender}`) }];
-      const { rows } = await ok(node, "POST", `/conversations/${privately(user, sender)}/messages/import`, { token, body: { messages } });
-      if (rows[0].outcome !== "created") throw new Error(`a message was not imported: ${JSON.stringify(rows[0])}`);
-    }));
+    await Promise.all(
+      some.map(async (sender) => {
+        const messages = [{ sender, cmid: newCmid(), content: text(`hello from ${sender}`) }];
+        const { rows } = await ok(node, "POST", `/conversations/${privately(user, sender)}/messages/import`, {
+          token,
+          body: { messages },
+        });
+        if (rows[0].outcome !== "created") throw new Error(`a message was not imported: ${JSON.stringify(rows[0])}`);
+      }),
+    );
   }
 }

@@ -5,7 +5,8 @@ import { parseArgs } from "node:util";
 import { loadScenario, scenarioNames } from "./scenario-file.mjs";
 import { loadClient, play, startServer } from "./suite.mjs";
 
-const USAGE = "usage: node conformance/run.mjs CLIENT [SCENARIO...] [--quick] [--except A,B] [--jobs 3] [--within SECONDS]";
+const USAGE =
+  "usage: node conformance/run.mjs CLIENT [SCENARIO...] [--quick] [--except A,B] [--jobs 3] [--within SECONDS]";
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -37,7 +38,11 @@ async function work() {
     const error = await play(client, scenario, server.node, flags.within * 1000).catch((failure) => failure);
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
 
-    console.log(error ? `FAILED ${scenario.name} (${seconds} s)\n${error.message.replaceAll(/^/gm, "    ")}` : `ok ${scenario.name} (${seconds} s)`);
+    console.log(
+      error
+        ? `FAILED ${scenario.name} (${seconds} s)\n${error.message.replaceAll(/^/gm, "    ")}`
+        : `ok ${scenario.name} (${seconds} s)`,
+    );
     if (error) failed.push(scenario.name);
   }
 }

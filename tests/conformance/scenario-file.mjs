@@ -43,7 +43,8 @@ export function parseScenario(name, source) {
     const written = yaml.load(source);
     checkNames(written, "title quick? nodes? passwords? steps finally?");
 
-    const parseSteps = (key) => (written[key] ?? []).map((step, index) => withContext(`${key}[${index}]`, () => parseStep(step)));
+    const parseSteps = (key) =>
+      (written[key] ?? []).map((step, index) => withContext(`${key}[${index}]`, () => parseStep(step)));
     const { title, quick = false, nodes = 1, passwords = false } = written;
     return { name, title, quick, nodes, passwords, steps: parseSteps("steps"), finalSteps: parseSteps("finally") };
   });
@@ -52,6 +53,7 @@ export function parseScenario(name, source) {
 export const scenarioNames = () => readdirSync(FOLDER).map((file) => basename(file, ".yaml"));
 
 export function loadScenario(name) {
-  if (!scenarioNames().includes(name)) throw new Error(`there is no scenario "${name}", only: ${scenarioNames().join(", ")}`);
+  if (!scenarioNames().includes(name))
+    throw new Error(`there is no scenario "${name}", only: ${scenarioNames().join(", ")}`);
   return parseScenario(name, readFileSync(join(FOLDER, `${name}.yaml`), "utf8"));
 }

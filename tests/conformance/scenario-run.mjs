@@ -26,7 +26,10 @@ function substitute(value, variables) {
   if (typeof value !== "string") return value;
 
   function lookUp(reference) {
-    const found = reference.slice(1).split(".").reduce((object, key) => object?.[key], variables);
+    const found = reference
+      .slice(1)
+      .split(".")
+      .reduce((object, key) => object?.[key], variables);
     if (found === undefined) throw new Error(`there is no variable ${reference}`);
     return found;
   }
@@ -90,13 +93,17 @@ export class ScenarioRun {
 
   /** Waits until `findDifference` finds none. */
   async waitFor(what, findDifference) {
-    await until(what, async () => {
-      if (this.proxy.failure) throw fatal(`the proxy failed: ${this.proxy.failure.stack}`);
+    await until(
+      what,
+      async () => {
+        if (this.proxy.failure) throw fatal(`the proxy failed: ${this.proxy.failure.stack}`);
 
-      const found = await findDifference();
-      if (found) throw new Error(found);
-      return true;
-    }, this.withinMs);
+        const found = await findDifference();
+        if (found) throw new Error(found);
+        return true;
+      },
+      this.withinMs,
+    );
   }
 
   /** A fault that never strikes would leave the scenario without its subject. */
@@ -126,7 +133,10 @@ export class ScenarioRun {
     const path = join(EVIDENCE_FOLDER, `${name}.log`);
 
     await mkdir(EVIDENCE_FOLDER, { recursive: true });
-    await writeFile(path, [...this.#lines, "== the client's last state", state, "== the node", this.node?.tail()].join("\n"));
+    await writeFile(
+      path,
+      [...this.#lines, "== the client's last state", state, "== the node", this.node?.tail()].join("\n"),
+    );
     return path;
   }
 
@@ -141,7 +151,10 @@ export class ScenarioRun {
   async #takeOnce({ name, as, fails }, fields) {
     const taking = (async () => STEPS.get(name).take(this, fields))();
     if (fails) {
-      const isRefused = await taking.then(() => false, (error) => error.isRefusal ?? Promise.reject(error));
+      const isRefused = await taking.then(
+        () => false,
+        (error) => error.isRefusal ?? Promise.reject(error),
+      );
       if (!isRefused) throw new Error("it should have been refused");
       return;
     }

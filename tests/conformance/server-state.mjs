@@ -83,7 +83,8 @@ async function timeline(chatter, { conversation, thread }) {
     throw error;
   });
 
-  const isShown = ({ gone, options }) => (!gone || gone.how === "GONE_HOW_RECALLED") && number(options?.thread) === (thread ?? 0);
+  const isShown = ({ gone, options }) =>
+    (!gone || gone.how === "GONE_HOW_RECALLED") && number(options?.thread) === (thread ?? 0);
   return messages.filter(isShown).map(messageRow);
 }
 
@@ -93,7 +94,10 @@ async function conversations(chatter, shown) {
   const position = ({ id }) => positions.get(id) ?? shown.length;
 
   const rows = await list(chatter, "conversationList", "conversations");
-  rows.sort((a, b) => number(b.pinned) - number(a.pinned) || number(b.activeAt) - number(a.activeAt) || position(a) - position(b));
+  rows.sort(
+    (a, b) =>
+      number(b.pinned) - number(a.pinned) || number(b.activeAt) - number(a.activeAt) || position(a) - position(b),
+  );
   return rows.map(conversationRow);
 }
 
@@ -115,13 +119,19 @@ export async function serverState(chatter, { watched, threadsOf }, shownConversa
     timelines,
     conversations: await conversations(chatter, shownConversations),
     unread: number((await askPatiently(chatter, { unreadGet: {} })).messages),
-    threads: threads.map(({ conversation, root, summary, unread, following }) => (
-      { conversation, root: number(root), replies: number(summary?.replies), unread: number(unread), following: Boolean(following) }
-    )),
+    threads: threads.map(({ conversation, root, summary, unread, following }) => ({
+      conversation,
+      root: number(root),
+      replies: number(summary?.replies),
+      unread: number(unread),
+      following: Boolean(following),
+    })),
     friends: users(await list(chatter, "friendList", "friends")),
     friendRequests: users(await list(chatter, "friendRequestList", "requests")),
-    scheduled: scheduled.map((message) => (
-      { conversation: message.conversation, cmid: hexCmid(message.cmid), text: describe(message).text }
-    )),
+    scheduled: scheduled.map((message) => ({
+      conversation: message.conversation,
+      cmid: hexCmid(message.cmid),
+      text: describe(message).text,
+    })),
   };
 }

@@ -35,10 +35,15 @@ export class SocketRelay {
     client.on("message", (data, isBinary) => this.#pass("client", () => this.#fromClient(data, isBinary)));
     server.on("message", (data, isBinary) => this.#pass("server", () => this.#fromServer(data, isBinary)));
 
-    for (const [side, from, to] of [["client", client, server], ["server", server, client]]) {
+    for (const [side, from, to] of [
+      ["client", client, server],
+      ["server", server, client],
+    ]) {
       from.on("ping", (data) => this.#pass(side, () => to.ping(data)));
       from.on("pong", (data) => this.#pass(side, () => to.pong(data)));
-      from.on("close", (code) => this.#pass(side, () => (UNSENDABLE_CODES.has(code) ? to.terminate() : to.close(code))));
+      from.on("close", (code) =>
+        this.#pass(side, () => (UNSENDABLE_CODES.has(code) ? to.terminate() : to.close(code))),
+      );
       // "close" follows.
       from.on("error", () => {});
     }
@@ -115,12 +120,17 @@ export class SocketRelay {
     }
 
     const written = () => cutsAfterwards && this.cut();
-    if (passing.length === frames.length && !this.#proxy.isFuture) this.#client.send(data, { binary: isBinary }, written);
+    if (passing.length === frames.length && !this.#proxy.isFuture)
+      this.#client.send(data, { binary: isBinary }, written);
     else if (passing.length > 0) this.#toClient(passing, isBinary, written);
   }
 
   #toClient(frames, isBinary, written) {
     const future = () => [...frames.map((frame) => fromTheFuture(frame)), { futurePush: { text: "ignore me" } }];
-    this.#client.send(encode("server", this.#proxy.isFuture ? future() : frames, isBinary), { binary: isBinary }, written);
+    this.#client.send(
+      encode("server", this.#proxy.isFuture ? future() : frames, isBinary),
+      { binary: isBinary },
+      written,
+    );
   }
 }

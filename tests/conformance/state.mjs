@@ -9,12 +9,31 @@ class MapOf {
 
 // A shape is the value that an absent field stands for. An array's is its only element.
 const MESSAGE = {
-  status: "", seq: 0, cmid: "", sender: "", kind: "", text: "", edited: false, replyTo: 0,
-  reactions: new MapOf(0), ownReactions: [""], replies: 0, error: "",
+  status: "",
+  seq: 0,
+  cmid: "",
+  sender: "",
+  kind: "",
+  text: "",
+  edited: false,
+  replyTo: 0,
+  reactions: new MapOf(0),
+  ownReactions: [""],
+  replies: 0,
+  error: "",
 };
 const CONVERSATION = {
-  id: "", title: "", unread: 0, threadUnread: 0, mentioned: false, pinned: false, muted: false, draft: "", last: "",
-  peerRead: 0, peerDelivered: 0,
+  id: "",
+  title: "",
+  unread: 0,
+  threadUnread: 0,
+  mentioned: false,
+  pinned: false,
+  muted: false,
+  draft: "",
+  last: "",
+  peerRead: 0,
+  peerDelivered: 0,
 };
 /** The state as scenarios see it, with the timelines by `timelineKey`. */
 export const STATE = {
@@ -37,14 +56,17 @@ export const timelineKey = ({ conversation, thread }) => (thread ? `${conversati
 
 export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
-const mapValues = (object, change) => Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
+const mapValues = (object, change) =>
+  Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
 
 /** An error that ends a wait at once, because waiting cannot mend it. */
 export const fatal = (message) => Object.assign(new Error(message), { fatal: true });
 
 function withDefaults(value, shape, path) {
-  if (shape instanceof MapOf) return mapValues(value ?? {}, (inner, key) => withDefaults(inner, shape.shape, `${path}.${key}`));
-  if (Array.isArray(shape)) return (value ?? []).map((item, index) => withDefaults(item, shape[0], `${path}[${index}]`));
+  if (shape instanceof MapOf)
+    return mapValues(value ?? {}, (inner, key) => withDefaults(inner, shape.shape, `${path}.${key}`));
+  if (Array.isArray(shape))
+    return (value ?? []).map((item, index) => withDefaults(item, shape[0], `${path}[${index}]`));
   if (!isObject(shape)) return value ?? shape;
 
   const unknown = Object.keys(value).find((key) => !(key in shape));
@@ -61,7 +83,10 @@ export function normalize(reported) {
   for (const message of state.timelines.flatMap((timeline) => timeline.messages)) {
     message.ownReactions.sort();
   }
-  return { ...state, timelines: Object.fromEntries(state.timelines.map((timeline) => [timelineKey(timeline), timeline.messages])) };
+  return {
+    ...state,
+    timelines: Object.fromEntries(state.timelines.map((timeline) => [timelineKey(timeline), timeline.messages])),
+  };
 }
 
 /** Throws if an expectation names a field that the shape lacks. */
@@ -99,7 +124,9 @@ export function difference(actual, expected, path) {
   }
   if (isObject(expected)) {
     if (actual === undefined) return mismatch();
-    return Object.keys(expected).map((key) => fieldDifference(actual, expected, key, `${path}.${key}`)).find(Boolean);
+    return Object.keys(expected)
+      .map((key) => fieldDifference(actual, expected, key, `${path}.${key}`))
+      .find(Boolean);
   }
   if (typeof expected === "string" && isObject(actual)) return difference(actual.text, expected, `${path}.text`);
 
@@ -110,7 +137,8 @@ function fieldDifference(actual, expected, key, path) {
   // Each language words an error in its own way, around the server's name for it.
   if (key === "error" && actual.error.includes(expected.error)) return undefined;
   // A reaction too many is a difference.
-  if (key === "reactions") return difference(Object.entries(actual[key]).sort(), Object.entries(expected[key]).sort(), path);
+  if (key === "reactions")
+    return difference(Object.entries(actual[key]).sort(), Object.entries(expected[key]).sort(), path);
 
   return difference(actual[key], expected[key], path);
 }

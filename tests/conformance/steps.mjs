@@ -59,7 +59,12 @@ const PLAIN_COMMANDS = {
 };
 
 const APP = {
-  ...Object.fromEntries(Object.entries(PLAIN_COMMANDS).map(([name, names]) => [name, step(names, (run, fields) => run.app.command(name, fields))])),
+  ...Object.fromEntries(
+    Object.entries(PLAIN_COMMANDS).map(([name, names]) => [
+      name,
+      step(names, (run, fields) => run.app.command(name, fields)),
+    ]),
+  ),
   open: step("user? login?", (run, fields) => run.app.open({ user: run.variables.ada, ...fields })),
   close: step("", (run) => run.app.end("close")),
   logOut: step("", (run) => run.app.end("logOut")),
@@ -67,7 +72,9 @@ const APP = {
   watch: step("conversation thread?", (run, fields) => run.app.watch(fields)),
   unwatch: step("conversation thread?", (run, fields) => run.app.unwatch(fields)),
   watchThreads: step("conversation", (run, fields) => run.app.watchThreads(fields)),
-  send: step("conversation text replyTo? mentions? thread? waitForSent?", (run, fields) => run.app.send("send", fields)),
+  send: step("conversation text replyTo? mentions? thread? waitForSent?", (run, fields) =>
+    run.app.send("send", fields),
+  ),
   resend: step("conversation cmid", (run, fields) => run.app.resend(fields)),
   discard: step("conversation cmid", (run, fields) => run.app.discard(fields)),
 
@@ -90,7 +97,10 @@ const APP = {
   }),
 
   search: step("words conversation? finds", (run, { finds, ...fields }) =>
-    run.waitFor("the results of the search", async () => difference((await run.app.command("search", fields)).found ?? [], finds, "found"))),
+    run.waitFor("the results of the search", async () =>
+      difference((await run.app.command("search", fields)).found ?? [], finds, "found"),
+    ),
+  ),
 };
 
 /** A fault of the response to a request, or to the next but `skip` of them. */
@@ -120,9 +130,12 @@ const NETWORK = {
   stallAt: responseFault("stall"),
   cutAfter: responseFault("cut"),
   cutUpload: step("afterBytes", (run, fields) => run.proxy.arm({ trigger: "cutUpload", ...fields })),
-  ...Object.fromEntries(["refuseResume", "forceReset", "loseRefreshResponse", "expireLink"].map((trigger) => (
-    [trigger, step("", (run) => run.proxy.arm({ trigger }))]
-  ))),
+  ...Object.fromEntries(
+    ["refuseResume", "forceReset", "loseRefreshResponse", "expireLink"].map((trigger) => [
+      trigger,
+      step("", (run) => run.proxy.arm({ trigger })),
+    ]),
+  ),
   struck: step("", (run) => run.faultsStruck()),
 
   expect: {
@@ -132,13 +145,17 @@ const NETWORK = {
 };
 
 const BACKEND = {
-  request: step("method path body?", (run, { method, path, body }) => ok(run.node, method, path, { token: backendToken(), body })),
+  request: step("method path body?", (run, { method, path, body }) =>
+    ok(run.node, method, path, { token: backendToken(), body }),
+  ),
   importConversations: step("count", (run, { count }) => importConversations(run.node, run.variables.ada, count)),
   killNode: step("node", (run, { node }) => run.cluster.nodes.get(node).end("SIGKILL")),
 
-  expect: step("path body", (run, { path, body }) => run.waitFor(`the response to GET ${path}`, async () => (
-    difference(await ok(run.node, "GET", path, { token: backendToken() }), body, "response")
-  ))),
+  expect: step("path body", (run, { path, body }) =>
+    run.waitFor(`the response to GET ${path}`, async () =>
+      difference(await ok(run.node, "GET", path, { token: backendToken() }), body, "response"),
+    ),
+  ),
 };
 
 /** The steps of a device that the harness plays. Each request of the socket is one. */
@@ -156,10 +173,13 @@ function peerSteps(userVariable, deviceId) {
     return { seq: Number(seq) };
   }
 
-  const requests = frameTypes.client.oneofs.body.oneof.map((name) => [name, {
-    check: (fields) => checkFields({ [name]: fields }),
-    take: async (run, fields) => askPatiently(await connect(run), { [name]: fields }),
-  }]);
+  const requests = frameTypes.client.oneofs.body.oneof.map((name) => [
+    name,
+    {
+      check: (fields) => checkFields({ [name]: fields }),
+      take: async (run, fields) => askPatiently(await connect(run), { [name]: fields }),
+    },
+  ]);
 
   return {
     ...Object.fromEntries(requests),
@@ -171,7 +191,9 @@ function peerSteps(userVariable, deviceId) {
       },
       take: (run, { conversation, text: words, ...options }) => say(run, conversation, text(words), options),
     },
-    sayUnknown: step("conversation", (run, { conversation }) => say(run, conversation, { custom: { kind: FUTURE_KIND, data: "AA==" } })),
+    sayUnknown: step("conversation", (run, { conversation }) =>
+      say(run, conversation, { custom: { kind: FUTURE_KIND, data: "AA==" } }),
+    ),
     sayFile: step("conversation name bytes", async (run, { conversation, name, bytes }) => {
       const { content } = await upload(run.node, chatToken({ sub: user(run) }), run.newFile(name, bytes), name);
       return say(run, conversation, content);
@@ -192,10 +214,16 @@ const ACTORS = {
 
 /** @type {Map<string, StepKind>} */
 export const STEPS = new Map([
-  ...Object.entries(ACTORS).flatMap(([actor, steps]) => Object.entries(steps).map(([name, kind]) => [`${actor}.${name}`, kind])),
+  ...Object.entries(ACTORS).flatMap(([actor, steps]) =>
+    Object.entries(steps).map(([name, kind]) => [`${actor}.${name}`, kind]),
+  ),
   ["converge", step("", (run) => converge(run))],
-  ["expect", {
-    check: (fields) => checkExpectation(fields, STATE, "the state"),
-    take: (run, fields) => run.waitFor("the expected state", async () => difference(await run.app.state(), fields, "state")),
-  }],
+  [
+    "expect",
+    {
+      check: (fields) => checkExpectation(fields, STATE, "the state"),
+      take: (run, fields) =>
+        run.waitFor("the expected state", async () => difference(await run.app.state(), fields, "state")),
+    },
+  ],
 ]);

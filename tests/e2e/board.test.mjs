@@ -8,7 +8,23 @@ import { join } from "node:path";
 import { RoomServiceClient } from "livekit-server-sdk";
 
 import { assertAccessible } from "../harness/accessibility.mjs";
-import { addSlides, boardIsAt, boardShows, COLORS, chooseFromMore, colorAt, drag, enterCall, inWindow, isColor, openBoard, press, scannedPdf, showsColor, slidesPdf } from "../harness/board.mjs";
+import {
+  addSlides,
+  boardIsAt,
+  boardShows,
+  COLORS,
+  chooseFromMore,
+  colorAt,
+  drag,
+  enterCall,
+  inWindow,
+  isColor,
+  openBoard,
+  press,
+  scannedPdf,
+  showsColor,
+  slidesPdf,
+} from "../harness/board.mjs";
 import { ok, rest } from "../harness/chat.mjs";
 import { KEY, ROOT, SECRET } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -28,13 +44,17 @@ function outPath(name) {
   return join(OUT, name);
 }
 
-const stored = async (room) => ok(shared.node, "GET", `/rooms/${room}/board/elements`, { token: await adminToken(room) });
+const stored = async (room) =>
+  ok(shared.node, "GET", `/rooms/${room}/board/elements`, { token: await adminToken(room) });
 
 /** Waits until the server has elements of these kinds, the lowest first. */
 const storesKinds = (room, kinds) =>
   until(`the server to have ${kinds}`, async () => {
     const { elements = [] } = await stored(room);
-    assert.deepEqual(elements.map(({ shape }) => shape.kind), kinds);
+    assert.deepEqual(
+      elements.map(({ shape }) => shape.kind),
+      kinds,
+    );
     return elements;
   });
 
@@ -53,10 +73,19 @@ async function exported(page, action) {
   return Buffer.from(await page.evaluate(async () => [...new Uint8Array(await (await window.saved).arrayBuffer())]));
 }
 
-const pixelOf = (image, x, y) => execFileSync("ffmpeg", ["-v", "error", "-i", "-", "-vf", `crop=1:1:${x}:${y}`, "-f", "rawvideo", "-pix_fmt", "rgb24", "-"], { input: image });
+const pixelOf = (image, x, y) =>
+  execFileSync(
+    "ffmpeg",
+    ["-v", "error", "-i", "-", "-vf", `crop=1:1:${x}:${y}`, "-f", "rawvideo", "-pix_fmt", "rgb24", "-"],
+    { input: image },
+  );
 
 function assertNoPageErrors(...people) {
-  for (const { page } of people) assert.deepEqual(page.lines.filter((line) => line.startsWith("page error")), []);
+  for (const { page } of people)
+    assert.deepEqual(
+      page.lines.filter((line) => line.startsWith("page error")),
+      [],
+    );
 }
 
 scenario("the server decides who draws and what, and only it announces changes", shared, async ({ room, later }) => {
@@ -75,12 +104,23 @@ scenario("the server decides who draws and what, and only it announces changes",
   assert.deepEqual(JSON.parse((await listener.event("dataReceived")).text), { version: 1, drawn });
 
   await drawer.run(async () => {
-    for (const topic of ["stoa.board", "\uFEFFstoa.board", "after"]) await window.room.localParticipant.publishData(new Uint8Array([49]), { topic, reliable: true });
+    for (const topic of ["stoa.board", "\uFEFFstoa.board", "after"])
+      await window.room.localParticipant.publishData(new Uint8Array([49]), { topic, reliable: true });
   });
   await listener.event("dataReceived", ({ topic }) => topic === "after");
-  assert.deepEqual((await listener.events("dataReceived")).map(({ topic }) => topic), ["stoa.board", "after"]);
+  assert.deepEqual(
+    (await listener.events("dataReceived")).map(({ topic }) => topic),
+    ["stoa.board", "after"],
+  );
 
-  for (const [field, value] of [["kind", "star"], ["color", "red"], ["size", 0], ["points", [1]], ["points", [1, 5000]], ["text", "no text"]]) {
+  for (const [field, value] of [
+    ["kind", "star"],
+    ["color", "red"],
+    ["size", 0],
+    ["points", [1]],
+    ["points", [1, 5000]],
+    ["text", "no text"],
+  ]) {
     const { status, body } = await ask("PUT", element, pupil, { ...STROKE, [field]: value });
     assert.deepEqual([status, body.detail.includes(field)], [400, true], body.detail);
   }
@@ -94,7 +134,12 @@ scenario("the server decides who draws and what, and only it announces changes",
   assert.equal(await refusal("PATCH", "", host, { drawers: Array.from({ length: 33 }, String) }), "TooMany");
   assert.match(await (await fetch(`${node.http}/metrics`)).text(), /^stoa_board_changes_refused_total 1$/m);
 
-  const upload = (token, body) => fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, { method: "PUT", headers: { authorization: `Bearer ${token}` }, body });
+  const upload = (token, body) =>
+    fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, {
+      method: "PUT",
+      headers: { authorization: `Bearer ${token}` },
+      body,
+    });
   const image = await listener.page.screenshot({ type: "png" });
   assert.equal((await upload(pupil, image)).status, 403);
   assert.equal((await (await upload(host, "<svg/>")).json()).name, "MalformedRequest");
@@ -103,150 +148,206 @@ scenario("the server decides who draws and what, and only it announces changes",
 
   await node.killAndStartAgain();
   assert.deepEqual((await stored(room)).elements, [{ ...drawn, shape: STROKE }]);
-  const slide = await fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, { headers: { authorization: `Bearer ${host}` } });
+  const slide = await fetch(`${node.http}/v1/rooms/${room}/board/pages/2/slide`, {
+    headers: { authorization: `Bearer ${host}` },
+  });
   assert.equal(slide.headers.get("content-type"), "image/png");
   assert.ok(Buffer.from(await slide.arrayBuffer()).equals(image));
 });
 
-scenario("a teacher and a late pupil draw on slides with mouse, keyboard and fingers, and export them", shared, async ({ room, later }) => {
-  const { node, chromium } = shared;
-  const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
-  const { page } = teacher;
-  await openBoard(page);
+scenario(
+  "a teacher and a late pupil draw on slides with mouse, keyboard and fingers, and export them",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
+    const { page } = teacher;
+    await openBoard(page);
 
-  // The sheet has the focus, and its cursor is in the middle.
-  await page.waitForSelector(".board-canvas:focus");
-  for (const key of ["Enter", "ArrowRight", "ArrowRight", "ArrowDown", "Enter"]) await page.keyboard.press(key);
-  const [{ shape }] = await storesKinds(room, ["pen"]);
-  assert.deepEqual(shape.points, [800, 450, 820, 450, 840, 450, 840, 470]);
+    // The sheet has the focus, and its cursor is in the middle.
+    await page.waitForSelector(".board-canvas:focus");
+    for (const key of ["Enter", "ArrowRight", "ArrowRight", "ArrowDown", "Enter"]) await page.keyboard.press(key);
+    const [{ shape }] = await storesKinds(room, ["pen"]);
+    assert.deepEqual(shape.points, [800, 450, 820, 450, 840, 450, 840, 470]);
 
-  await addSlides(page, await slidesPdf(chromium, [YELLOW, MINT]));
-  await boardIsAt(page, "Page 2 of 3");
-  await page.select(".board select", "3");
-  await press(page, "red");
-  await press(page, "rectangle");
-  await drag(page, [[200, 300], [700, 700]]);
-  await press(page, "text");
-  await drag(page, [[800, 300]]);
-  await page.keyboard.type("a² + b² <b>\n");
-  assert.equal((await storesKinds(room, ["pen", "rectangle", "text"]))[2].shape.text, "a² + b² <b>");
+    await addSlides(page, await slidesPdf(chromium, [YELLOW, MINT]));
+    await boardIsAt(page, "Page 2 of 3");
+    await page.select(".board select", "3");
+    await press(page, "red");
+    await press(page, "rectangle");
+    await drag(page, [
+      [200, 300],
+      [700, 700],
+    ]);
+    await press(page, "text");
+    await drag(page, [[800, 300]]);
+    await page.keyboard.type("a² + b² <b>\n");
+    assert.equal((await storesKinds(room, ["pen", "rectangle", "text"]))[2].shape.text, "a² + b² <b>");
 
-  const pupil = later(await enterCall(chromium, node, room, "pupil-1", { size: PHONE }));
-  await boardShows(pupil.page, 2);
-  await showsColor(pupil.page, [1400, 800], YELLOW);
-  await press(pupil.page, "blue");
-  await pupil.page.select(".board select", "3");
-  const [from, to] = await inWindow(pupil.page, [[900, 600], [1400, 600]]);
-  await pupil.page.touchscreen.touchStart(...from);
-  await pupil.page.touchscreen.touchMove(...to);
-  await pupil.page.touchscreen.touchEnd();
-  await storesKinds(room, ["pen", "rectangle", "text", "pen"]);
-  await showsColor(page, [1150, 600], COLORS.blue);
+    const pupil = later(await enterCall(chromium, node, room, "pupil-1", { size: PHONE }));
+    await boardShows(pupil.page, 2);
+    await showsColor(pupil.page, [1400, 800], YELLOW);
+    await press(pupil.page, "blue");
+    await pupil.page.select(".board select", "3");
+    const [from, to] = await inWindow(pupil.page, [
+      [900, 600],
+      [1400, 600],
+    ]);
+    await pupil.page.touchscreen.touchStart(...from);
+    await pupil.page.touchscreen.touchMove(...to);
+    await pupil.page.touchscreen.touchEnd();
+    await storesKinds(room, ["pen", "rectangle", "text", "pen"]);
+    await showsColor(page, [1150, 600], COLORS.blue);
 
-  for (const [name, person] of Object.entries({ desktop: teacher, phone: pupil })) {
-    await assertAccessible(person.page);
-    await person.page.screenshot({ path: outPath(`board-${name}.png`) });
-  }
-  assert.equal(await pupil.page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
+    for (const [name, person] of Object.entries({ desktop: teacher, phone: pupil })) {
+      await assertAccessible(person.page);
+      await person.page.screenshot({ path: outPath(`board-${name}.png`) });
+    }
+    assert.equal(await pupil.page.evaluate(() => document.documentElement.scrollWidth), PHONE.width);
 
-  // The pupil's eraser crosses the teacher's rectangle and the pupil's own stroke.
-  await press(pupil.page, "eraser");
-  await drag(pupil.page, [[600, 500], [1150, 500], [1150, 700]]);
-  await storesKinds(room, ["pen", "rectangle", "text"]);
-  await press(pupil.page, "undo");
-  await boardShows(page, 3);
+    // The pupil's eraser crosses the teacher's rectangle and the pupil's own stroke.
+    await press(pupil.page, "eraser");
+    await drag(pupil.page, [
+      [600, 500],
+      [1150, 500],
+      [1150, 700],
+    ]);
+    await storesKinds(room, ["pen", "rectangle", "text"]);
+    await press(pupil.page, "undo");
+    await boardShows(page, 3);
 
-  await press(page, "options");
-  const png = await exported(page, "png");
-  assert.ok(isColor(pixelOf(png, 200, 500), COLORS.red) && isColor(pixelOf(png, 450, 500), YELLOW));
-  assert.equal(JSON.parse(await exported(page, "json")).elements.length, 4);
-  await assertAccessible(page);
-  await page.screenshot({ path: outPath("board-options.png") });
-  await page.locator('.board-options input[name="restricted"]').click();
-  await pupil.page.waitForSelector(".board ::-p-text(A host can let you draw.)");
-  await press(page, "clear");
-  await press(page, "clear");
-  await boardShows(pupil.page, 0);
+    await press(page, "options");
+    const png = await exported(page, "png");
+    assert.ok(isColor(pixelOf(png, 200, 500), COLORS.red) && isColor(pixelOf(png, 450, 500), YELLOW));
+    assert.equal(JSON.parse(await exported(page, "json")).elements.length, 4);
+    await assertAccessible(page);
+    await page.screenshot({ path: outPath("board-options.png") });
+    await page.locator('.board-options input[name="restricted"]').click();
+    await pupil.page.waitForSelector(".board ::-p-text(A host can let you draw.)");
+    await press(page, "clear");
+    await press(page, "clear");
+    await boardShows(pupil.page, 0);
 
-  await press(page, "next");
-  await showsColor(pupil.page, [1400, 800], MINT);
-  await press(page, "close");
-  await pupil.page.waitForSelector(".board", { hidden: true });
-  assertNoPageErrors(teacher, pupil);
-});
+    await press(page, "next");
+    await showsColor(pupil.page, [1400, 800], MINT);
+    await press(page, "close");
+    await pupil.page.waitForSelector(".board", { hidden: true });
+    assertNoPageErrors(teacher, pupil);
+  },
+);
 
-extended("a stroke shows before it is finished, a host lets one pupil draw, and every tool works from right to left", shared, async ({ room, later }) => {
-  const { node, chromium } = shared;
-  const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
-  const pupil = later(await enterCall(chromium, node, room, "pupil-1", { query: "&lang=ar" }));
-  await openBoard(teacher.page);
-  await boardShows(pupil.page, 0);
+extended(
+  "a stroke shows before it is finished, a host lets one pupil draw, and every tool works from right to left",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const teacher = later(await enterCall(chromium, node, room, "teacher", { isHost: true }));
+    const pupil = later(await enterCall(chromium, node, room, "pupil-1", { query: "&lang=ar" }));
+    await openBoard(teacher.page);
+    await boardShows(pupil.page, 0);
 
-  await ok(node, "PATCH", `/rooms/${room}/board`, { token: teacher.token, body: { restricted: true } });
-  await pupil.page.waitForSelector('.board [data-action="pen"]', { hidden: true });
+    await ok(node, "PATCH", `/rooms/${room}/board`, { token: teacher.token, body: { restricted: true } });
+    await pupil.page.waitForSelector('.board [data-action="pen"]', { hidden: true });
 
-  await press(teacher.page, "green");
-  await drag(teacher.page, [[100, 200], [300, 200]]);
-  await boardShows(pupil.page, 1);
-  await drag(teacher.page, [[100, 100], [300, 100]], async () => {
-    const ends = await inWindow(teacher.page, [[280, 100], [360, 100]]);
-    await until("the draft to arrive", async () => {
-      // Drafts may be lost, so the pen goes on moving.
-      await teacher.page.mouse.move(...ends.reverse()[0]);
-      return isColor(await colorAt(pupil.page, [320, 100]), COLORS.green);
-    });
-    assert.equal((await stored(room)).elements.length, 1);
-  });
+    await press(teacher.page, "green");
+    await drag(teacher.page, [
+      [100, 200],
+      [300, 200],
+    ]);
+    await boardShows(pupil.page, 1);
+    await drag(
+      teacher.page,
+      [
+        [100, 100],
+        [300, 100],
+      ],
+      async () => {
+        const ends = await inWindow(teacher.page, [
+          [280, 100],
+          [360, 100],
+        ]);
+        await until("the draft to arrive", async () => {
+          // Drafts may be lost, so the pen goes on moving.
+          await teacher.page.mouse.move(...ends.reverse()[0]);
+          return isColor(await colorAt(pupil.page, [320, 100]), COLORS.green);
+        });
+        assert.equal((await stored(room)).elements.length, 1);
+      },
+    );
 
-  await teacher.page.locator('.tile[data-identity="pupil-1"]').click({ button: "right" });
-  await teacher.page.locator('[role="menu"] ::-p-text(May draw)').click();
+    await teacher.page.locator('.tile[data-identity="pupil-1"]').click({ button: "right" });
+    await teacher.page.locator('[role="menu"] ::-p-text(May draw)').click();
 
-  const tools = ["highlighter", "line", "arrow", "rectangle", "ellipse"];
-  for (const [index, tool] of tools.entries()) {
-    await press(pupil.page, tool);
-    await drag(pupil.page, [[100 + 280 * index, 300], [300 + 280 * index, 600]]);
-  }
-  await storesKinds(room, ["pen", "pen", ...tools]);
-  await showsColor(teacher.page, [940, 450], COLORS.black);
-  await assertAccessible(pupil.page);
-  await pupil.page.screenshot({ path: outPath("board-arabic.png") });
+    const tools = ["highlighter", "line", "arrow", "rectangle", "ellipse"];
+    for (const [index, tool] of tools.entries()) {
+      await press(pupil.page, tool);
+      await drag(pupil.page, [
+        [100 + 280 * index, 300],
+        [300 + 280 * index, 600],
+      ]);
+    }
+    await storesKinds(room, ["pen", "pen", ...tools]);
+    await showsColor(teacher.page, [940, 450], COLORS.black);
+    await assertAccessible(pupil.page);
+    await pupil.page.screenshot({ path: outPath("board-arabic.png") });
 
-  await pupil.page.keyboard.down("Control");
-  for (const key of ["z", "z", "y"]) await pupil.page.keyboard.press(key);
-  await storesKinds(room, ["pen", "pen", ...tools.slice(0, -1)]);
+    await pupil.page.keyboard.down("Control");
+    for (const key of ["z", "z", "y"]) await pupil.page.keyboard.press(key);
+    await storesKinds(room, ["pen", "pen", ...tools.slice(0, -1)]);
 
-  const picture = outPath("board-slide.png");
-  writeFileSync(picture, execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "color=0xaaf0c8:400x400", "-frames:v", "1", "-c:v", "png", "-f", "image2pipe", "-"]));
-  const broken = outPath("board-broken.pdf");
-  writeFileSync(broken, "no PDF");
-  await addSlides(teacher.page, broken, picture);
-  await teacher.page.waitForSelector("::-p-text(board-broken.pdf cannot be read)");
-  await showsColor(pupil.page, [800, 450], MINT);
-  await showsColor(pupil.page, [200, 450], COLORS.white);
+    const picture = outPath("board-slide.png");
+    writeFileSync(
+      picture,
+      execFileSync("ffmpeg", [
+        "-v",
+        "error",
+        "-f",
+        "lavfi",
+        "-i",
+        "color=0xaaf0c8:400x400",
+        "-frames:v",
+        "1",
+        "-c:v",
+        "png",
+        "-f",
+        "image2pipe",
+        "-",
+      ]),
+    );
+    const broken = outPath("board-broken.pdf");
+    writeFileSync(broken, "no PDF");
+    await addSlides(teacher.page, broken, picture);
+    await teacher.page.waitForSelector("::-p-text(board-broken.pdf cannot be read)");
+    await showsColor(pupil.page, [800, 450], MINT);
+    await showsColor(pupil.page, [200, 450], COLORS.white);
 
-  await press(teacher.page, "add");
-  await boardIsAt(teacher.page, "Page 3 of 3");
-  for (const action of ["options", "remove", "remove"]) await press(teacher.page, action);
-  await boardIsAt(teacher.page, "Page 2 of 2");
+    await press(teacher.page, "add");
+    await boardIsAt(teacher.page, "Page 3 of 3");
+    for (const action of ["options", "remove", "remove"]) await press(teacher.page, action);
+    await boardIsAt(teacher.page, "Page 2 of 2");
 
-  const scan = outPath("board-scan.pdf");
-  writeFileSync(scan, scannedPdf(YELLOW));
-  await addSlides(teacher.page, scan);
-  await teacher.page.waitForSelector("::-p-text(Save it with embedded fonts)");
-  await showsColor(pupil.page, [800, 450], YELLOW);
+    const scan = outPath("board-scan.pdf");
+    writeFileSync(scan, scannedPdf(YELLOW));
+    await addSlides(teacher.page, scan);
+    await teacher.page.waitForSelector("::-p-text(Save it with embedded fonts)");
+    await showsColor(pupil.page, [800, 450], YELLOW);
 
-  // Somebody who is moved gets the board of the other room.
-  const rooms = new RoomServiceClient(node.http, KEY, SECRET);
-  const side = `${room}-side`;
-  await rooms.createRoom({ name: side });
-  await ok(node, "PATCH", `/rooms/${side}/board`, { token: await adminToken(side), body: { open: true } });
-  await ok(node, "PUT", `/rooms/${side}/board/pages/1/elements/a`, { token: await adminToken(side), body: STROKE });
-  await rooms.moveParticipant(room, "pupil-1", side);
-  await boardShows(pupil.page, 1);
-  await drag(pupil.page, [[400, 400], [600, 600]]);
-  await storesKinds(side, ["pen", "pen"]);
-  assertNoPageErrors(teacher, pupil);
-});
+    // Somebody who is moved gets the board of the other room.
+    const rooms = new RoomServiceClient(node.http, KEY, SECRET);
+    const side = `${room}-side`;
+    await rooms.createRoom({ name: side });
+    await ok(node, "PATCH", `/rooms/${side}/board`, { token: await adminToken(side), body: { open: true } });
+    await ok(node, "PUT", `/rooms/${side}/board/pages/1/elements/a`, { token: await adminToken(side), body: STROKE });
+    await rooms.moveParticipant(room, "pupil-1", side);
+    await boardShows(pupil.page, 1);
+    await drag(pupil.page, [
+      [400, 400],
+      [600, 600],
+    ]);
+    await storesKinds(side, ["pen", "pen"]);
+    assertNoPageErrors(teacher, pupil);
+  },
+);
 
 extended("what is drawn on a shared screen shows over it, and ends with it", shared, async ({ room, later }) => {
   const { node, chromium } = shared;
@@ -257,21 +358,31 @@ extended("what is drawn on a shared screen shows over it, and ends with it", sha
     const context = Object.assign(canvas.getContext("2d"), { fillStyle: "#dde6ee" });
     setInterval(() => context.fillRect(0, 0, 640, 480), 200);
     [window.screenTrack] = canvas.captureStream().getVideoTracks();
-    await window.stoa.room.localParticipant.publishTrack(window.screenTrack, { source: "screen_share", simulcast: false });
+    await window.stoa.room.localParticipant.publishTrack(window.screenTrack, {
+      source: "screen_share",
+      simulcast: false,
+    });
   });
 
   await chooseFromMore(teacher.page, "Draw on the shared screen");
   await press(teacher.page, "red");
   await press(teacher.page, "rectangle");
-  await drag(teacher.page, [[400, 200], [1000, 700]]);
+  await drag(teacher.page, [
+    [400, 200],
+    [1000, 700],
+  ]);
   const [{ page: sid }] = await storesKinds(room, ["rectangle"]);
   assert.match(sid, /^TR_/);
   await showsColor(pupil.page, [400, 450], COLORS.red, ".board-overlay");
-  await until("the screen behind the drawing", () => teacher.page.$eval(".board video", (video) => video.videoWidth === 640));
+  await until("the screen behind the drawing", () =>
+    teacher.page.$eval(".board video", (video) => video.videoWidth === 640),
+  );
   await teacher.page.screenshot({ path: outPath("board-screen-own.png") });
   await pupil.page.screenshot({ path: outPath("board-screen.png") });
 
-  await teacher.page.evaluate(async () => void (await window.stoa.room.localParticipant.unpublishTrack(window.screenTrack)));
+  await teacher.page.evaluate(
+    async () => void (await window.stoa.room.localParticipant.unpublishTrack(window.screenTrack)),
+  );
   await storesKinds(room, []);
   await teacher.page.waitForSelector(".board", { hidden: true });
   assertNoPageErrors(teacher, pupil);

@@ -27,13 +27,19 @@ async function assertClean(checks, { room, later }) {
   const run = (url, token, name) => new window.sdk.ConnectionCheck(url, token)[name]();
   for (const name of checks) {
     const { status, logs } = await ana.run(run, `wss://127.0.0.1:${port}`, await joinToken(room, "ana"), name);
-    assert.deepEqual(logs.filter(({ level }) => level !== "info"), [], name);
+    assert.deepEqual(
+      logs.filter(({ level }) => level !== "info"),
+      [],
+      name,
+    );
     assert.equal(status, await ana.run(() => window.sdk.CheckStatus.SUCCESS), name);
   }
 }
 
 scenario("LiveKit's checks of the connection have nothing to warn of", {}, (context) =>
-  assertClean(["checkWebsocket", "checkWebRTC", "checkTURN"], context));
+  assertClean(["checkWebsocket", "checkWebRTC", "checkTURN"], context),
+);
 
 extended("LiveKit's checks of resuming and publishing have nothing to warn of", {}, (context) =>
-  assertClean(["checkReconnect", "checkPublishAudio", "checkPublishVideo"], context));
+  assertClean(["checkReconnect", "checkPublishAudio", "checkPublishVideo"], context),
+);

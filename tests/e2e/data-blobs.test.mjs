@@ -20,7 +20,9 @@ let lastRequestId = 0;
 async function ask(client, name, fields) {
   const requestId = ++lastRequestId;
   client.say({ case: name, value: { requestId, ...fields } });
-  const answer = await until(`the answer to ${name}`, () => client.messages.find(({ value }) => value?.requestId === requestId));
+  const answer = await until(`the answer to ${name}`, () =>
+    client.messages.find(({ value }) => value?.requestId === requestId),
+  );
   return answer.case === "requestResponse" ? RequestResponse_Reason[answer.value.reason] : answer.value;
 }
 
@@ -37,37 +39,41 @@ async function get(client, participantIdentity, key) {
   return answer.blob ? Buffer.from(answer.blob.contents).toString() : answer;
 }
 
-scenario("every node serves a participant's blobs, within its limits and until it leaves", {}, async ({ room, later }) => {
-  const [first, second, third] = later(await Cluster.start()).all;
-  const ada = later(await enter(first, await joinToken(room, "ada")));
-  const ben = later(await enter(second, await joinToken(room, "ben")));
-  const viewer = later(await enter(third, await joinToken(room, "viewer", { canPublishData: false })));
-  const neighbour = later(await enter(third, await joinToken(`${room}-2`, "neighbour")));
+scenario(
+  "every node serves a participant's blobs, within its limits and until it leaves",
+  {},
+  async ({ room, later }) => {
+    const [first, second, third] = later(await Cluster.start()).all;
+    const ada = later(await enter(first, await joinToken(room, "ada")));
+    const ben = later(await enter(second, await joinToken(room, "ben")));
+    const viewer = later(await enter(third, await joinToken(room, "viewer", { canPublishData: false })));
+    const neighbour = later(await enter(third, await joinToken(`${room}-2`, "neighbour")));
 
-  const large = "x".repeat(60_000);
-  assert.equal(await store(ada, "map", large), "stored");
-  assert.equal(await get(viewer, "ada", "map"), large);
-  assert.equal(await get(viewer, "ada", "other"), "NOT_FOUND");
-  assert.equal(await get(neighbour, "ada", "map"), "NOT_FOUND");
-  assert.equal(await store(viewer, "map", "mine"), "NOT_ALLOWED");
+    const large = "x".repeat(60_000);
+    assert.equal(await store(ada, "map", large), "stored");
+    assert.equal(await get(viewer, "ada", "map"), large);
+    assert.equal(await get(viewer, "ada", "other"), "NOT_FOUND");
+    assert.equal(await get(neighbour, "ada", "map"), "NOT_FOUND");
+    assert.equal(await store(viewer, "map", "mine"), "NOT_ALLOWED");
 
-  assert.equal(await store(ada, schema("text"), "x y z"), "stored");
-  assert.equal(await get(ben, "ada", schema("text")), "x y z");
-  assert.equal(await get(ben, "ada", schema("binary")), "NOT_FOUND");
+    assert.equal(await store(ada, schema("text"), "x y z"), "stored");
+    assert.equal(await get(ben, "ada", schema("text")), "x y z");
+    assert.equal(await get(ben, "ada", schema("binary")), "NOT_FOUND");
 
-  assert.equal(await store(ada, "other", large), "LIMIT_EXCEEDED");
-  assert.match(await (await fetch(`${first.http}/metrics`)).text(), /^stoa_gateway_data_blobs_refused_total 1$/m);
-  assert.equal(await store(ben, "other", large), "stored");
-  assert.deepEqual(await Promise.all([store(ada, "map", "small"), get(ada, "ada", "map")]), ["stored", "small"]);
-  assert.equal(await get(ben, "ada", "map"), "small");
+    assert.equal(await store(ada, "other", large), "LIMIT_EXCEEDED");
+    assert.match(await (await fetch(`${first.http}/metrics`)).text(), /^stoa_gateway_data_blobs_refused_total 1$/m);
+    assert.equal(await store(ben, "other", large), "stored");
+    assert.deepEqual(await Promise.all([store(ada, "map", "small"), get(ada, "ada", "map")]), ["stored", "small"]);
+    assert.equal(await get(ben, "ada", "map"), "small");
 
-  await new RoomServiceClient(second.http, KEY, SECRET).moveParticipant(room, "ada", `${room}-2`);
-  assert.equal(await get(neighbour, "ada", "map"), "small");
-  assert.equal(await get(ben, "ada", "map"), "NOT_FOUND");
+    await new RoomServiceClient(second.http, KEY, SECRET).moveParticipant(room, "ada", `${room}-2`);
+    assert.equal(await get(neighbour, "ada", "map"), "small");
+    assert.equal(await get(ben, "ada", "map"), "NOT_FOUND");
 
-  later(await enter(first, await joinToken(room, "ben")));
-  assert.equal(await get(viewer, "ben", "other"), "NOT_FOUND", "the blobs of a replaced session are gone");
-});
+    later(await enter(first, await joinToken(room, "ben")));
+    assert.equal(await get(viewer, "ben", "other"), "NOT_FOUND", "the blobs of a replaced session are gone");
+  },
+);
 
 scenario("an operator can turn blobs off", turnedOff, async ({ room, later }) => {
   const ada = later(await enter(turnedOff.node, await joinToken(room, "ada")));

@@ -55,35 +55,39 @@ class Client extends Puppet {
 
 const serverApi = (node) => new RoomServiceClient(node.http, KEY, SECRET);
 
-scenario("a data track reaches subscribers at its own node and latecomers at another", shared, async ({ room, later }) => {
-  const [first, second] = cluster.all;
-  const joining = [Client.join(first, room, "robot"), Client.join(first, room, "near", false)];
-  const [robot, near] = (await Promise.all(joining)).map(later);
-  await robot.ask("publish", { name: "scan", bytes: LARGE_BYTES });
-  await assert.rejects(robot.ask("publish", { name: "scan", bytes: 1 }), /name/i);
-  await near.subscribe("scan");
-  await near.receives("scan", LARGE_BYTES);
+scenario(
+  "a data track reaches subscribers at its own node and latecomers at another",
+  shared,
+  async ({ room, later }) => {
+    const [first, second] = cluster.all;
+    const joining = [Client.join(first, room, "robot"), Client.join(first, room, "near", false)];
+    const [robot, near] = (await Promise.all(joining)).map(later);
+    await robot.ask("publish", { name: "scan", bytes: LARGE_BYTES });
+    await assert.rejects(robot.ask("publish", { name: "scan", bytes: 1 }), /name/i);
+    await near.subscribe("scan");
+    await near.receives("scan", LARGE_BYTES);
 
-  // Both publishers use the same handle for their first track.
-  await near.ask("publish", { name: "pose", bytes: SMALL_BYTES });
-  const far = later(await Client.join(second, room, "far"));
-  await Promise.all([far.subscribe("scan"), far.subscribe("pose")]);
-  await Promise.all([far.receives("scan", LARGE_BYTES), far.receives("pose", SMALL_BYTES)]);
-  const { dataTracks } = await serverApi(second).getParticipant(room, "robot");
-  assert.deepEqual(
-    dataTracks.map(({ name }) => name),
-    ["scan"],
-  );
+    // Both publishers use the same handle for their first track.
+    await near.ask("publish", { name: "pose", bytes: SMALL_BYTES });
+    const far = later(await Client.join(second, room, "far"));
+    await Promise.all([far.subscribe("scan"), far.subscribe("pose")]);
+    await Promise.all([far.receives("scan", LARGE_BYTES), far.receives("pose", SMALL_BYTES)]);
+    const { dataTracks } = await serverApi(second).getParticipant(room, "robot");
+    assert.deepEqual(
+      dataTracks.map(({ name }) => name),
+      ["scan"],
+    );
 
-  await near.ask("publish", { name: "last", bytes: SMALL_BYTES });
-  await near.ask("unpublish", { name: "pose" });
-  await far.knows("remote", ["last", "scan"]);
-  await near.ask("leave");
-  await far.knows("remote", ["scan"]);
-  await serverApi(second).updateParticipant(room, "robot", { permission: { canSubscribe: true, canPublish: true } });
-  await Promise.all([robot.knows("local", []), far.knows("remote", [])]);
-  await assert.rejects(robot.ask("publish", { name: "again", bytes: 1 }), /allowed|authorized/i);
-});
+    await near.ask("publish", { name: "last", bytes: SMALL_BYTES });
+    await near.ask("unpublish", { name: "pose" });
+    await far.knows("remote", ["last", "scan"]);
+    await near.ask("leave");
+    await far.knows("remote", ["scan"]);
+    await serverApi(second).updateParticipant(room, "robot", { permission: { canSubscribe: true, canPublish: true } });
+    await Promise.all([robot.knows("local", []), far.knows("remote", [])]);
+    await assert.rejects(robot.ask("publish", { name: "again", bytes: 1 }), /allowed|authorized/i);
+  },
+);
 
 scenario("the metadata of video frames reaches a subscriber at another node", shared, async ({ room, later }) => {
   const joining = [Client.join(cluster.all[0], room, "camera"), Client.join(cluster.all[1], room, "viewer")];
@@ -147,38 +151,45 @@ const pointAndScan = (browser) =>
     void scan.subscribe().pipeTo(new WritableStream({ write: () => void window.scans++ }));
   }, SMALL_BYTES);
 
-scenario("data tracks go on after a resume, and at another node when theirs is killed", shared, async ({ room, later }) => {
-  const [first, second, third] = cluster.all;
-  const chromium = later(await Browser.lightChromium());
-  const witness = later(await Client.join(third, room, "witness"));
-  front.prefer(first);
-  const robot = later(await Client.join(front, room, "robot"));
-  const listener = later(await Client.join(front, room, "listener"));
-  const browser = later(await chromium.join(front, room, "browser", { single: true }));
-  // This SDK sends no more after a migration that interrupts a large frame.
-  await robot.ask("publish", { name: "scan", bytes: SMALL_BYTES });
-  await pointAndScan(browser);
-  await Promise.all([witness.subscribe("scan"), witness.subscribe("pointer"), listener.subscribe("scan")]);
+scenario(
+  "data tracks go on after a resume, and at another node when theirs is killed",
+  shared,
+  async ({ room, later }) => {
+    const [first, second, third] = cluster.all;
+    const chromium = later(await Browser.lightChromium());
+    const witness = later(await Client.join(third, room, "witness"));
+    front.prefer(first);
+    const robot = later(await Client.join(front, room, "robot"));
+    const listener = later(await Client.join(front, room, "listener"));
+    const browser = later(await chromium.join(front, room, "browser", { single: true }));
+    // This SDK sends no more after a migration that interrupts a large frame.
+    await robot.ask("publish", { name: "scan", bytes: SMALL_BYTES });
+    await pointAndScan(browser);
+    await Promise.all([witness.subscribe("scan"), witness.subscribe("pointer"), listener.subscribe("scan")]);
 
-  const sids = async () => (await serverApi(third).listParticipants(room)).map(({ sid }) => sid);
-  const sessions = await sids();
-  const allReceive = async () => {
-    await witness.receives("scan", SMALL_BYTES);
-    await witness.receives("pointer", SMALL_BYTES);
-    await listener.receives("scan", SMALL_BYTES);
-    const scans = await browser.run(() => window.scans);
-    await until("the browser to receive", async () => (await browser.run(() => window.scans)) >= scans + 5);
-    assert.deepEqual(await sids(), sessions, "nobody has joined again");
-  };
-  await allReceive();
+    const sids = async () => (await serverApi(third).listParticipants(room)).map(({ sid }) => sid);
+    const sessions = await sids();
+    const allReceive = async () => {
+      await witness.receives("scan", SMALL_BYTES);
+      await witness.receives("pointer", SMALL_BYTES);
+      await listener.receives("scan", SMALL_BYTES);
+      const scans = await browser.run(() => window.scans);
+      await until("the browser to receive", async () => (await browser.run(() => window.scans)) >= scans + 5);
+      assert.deepEqual(await sids(), sessions, "nobody has joined again");
+    };
+    await allReceive();
 
-  front.cut(first);
-  const resumes = () => first.log.filter((line) => line.includes("session resumed")).length;
-  await until("three resumes", () => resumes() >= 3);
-  await allReceive();
+    front.cut(first);
+    const resumes = () => first.log.filter((line) => line.includes("session resumed")).length;
+    await until("three resumes", () => resumes() >= 3);
+    await allReceive();
 
-  front.prefer(second);
-  await first.end("SIGKILL");
-  await until("three migrations", () => second.log.filter((line) => line.includes("migrated to this node")).length >= 3);
-  await allReceive();
-});
+    front.prefer(second);
+    await first.end("SIGKILL");
+    await until(
+      "three migrations",
+      () => second.log.filter((line) => line.includes("migrated to this node")).length >= 3,
+    );
+    await allReceive();
+  },
+);

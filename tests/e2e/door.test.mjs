@@ -43,9 +43,22 @@ async function refusal(node, token) {
 /** The answer of WHIP or WHEP to an offer of sound. */
 async function offer(node, protocol, room, token) {
   const body = [
-    "v=0", "o=- 1 1 IN IP4 127.0.0.1", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=audio 9 UDP/TLS/RTP/SAVPF 96", "c=IN IP4 0.0.0.0", "a=mid:0",
-    protocol === "whip" ? "a=sendonly" : "a=recvonly", "a=rtcp-mux", "a=ice-ufrag:abcd", "a=ice-pwd:0123456789012345678901", "a=setup:actpass",
-    `a=fingerprint:sha-256 ${Array(32).fill("AA").join(":")}`, "a=rtpmap:96 opus/48000/2", "",
+    "v=0",
+    "o=- 1 1 IN IP4 127.0.0.1",
+    "s=-",
+    "t=0 0",
+    "a=group:BUNDLE 0",
+    "m=audio 9 UDP/TLS/RTP/SAVPF 96",
+    "c=IN IP4 0.0.0.0",
+    "a=mid:0",
+    protocol === "whip" ? "a=sendonly" : "a=recvonly",
+    "a=rtcp-mux",
+    "a=ice-ufrag:abcd",
+    "a=ice-pwd:0123456789012345678901",
+    "a=setup:actpass",
+    `a=fingerprint:sha-256 ${Array(32).fill("AA").join(":")}`,
+    "a=rtpmap:96 opus/48000/2",
+    "",
   ].join("\r\n");
   const headers = { "content-type": "application/sdp", authorization: `Bearer ${token}` };
   const answer = await fetch(`${node.http}/${protocol}/${room}`, { method: "POST", headers, body });
@@ -56,14 +69,22 @@ scenario("one link gives each guest an own identity, until it is revoked", share
   const { node } = shared;
   const printed = async (flag) => ({ token: new URL(await stoa("invite", room, flag)).hash.replace("#token=", "") });
   const [guests, hosts] = [await printed("--guests"), await printed("--hosts")];
-  const knock = (token, body) => rest(node, "POST", `/rooms/${room}/knock`, { token, body: { device: "a secret of this device", ...body } });
+  const knock = (token, body) =>
+    rest(node, "POST", `/rooms/${room}/knock`, { token, body: { device: "a secret of this device", ...body } });
 
   const first = linkBearer(room, guests, "pupil-1");
-  const answers = [await first(node), await linkBearer(room, guests, "pupil-2")(node), await linkBearer(room, hosts, "teacher")(node)];
+  const answers = [
+    await first(node),
+    await linkBearer(room, guests, "pupil-2")(node),
+    await linkBearer(room, hosts, "teacher")(node),
+  ];
   for (const { token } of answers) await enter(node, token, later);
   assert.deepEqual(await namesIn(node, room), ["pupil-1", "pupil-2", "teacher"]);
   assert.equal((await first(node)).identity, answers[0].identity);
-  assert.deepEqual(answers.map(({ token }) => claimsOf(token).video.roomAdmin), [undefined, undefined, true]);
+  assert.deepEqual(
+    answers.map(({ token }) => claimsOf(token).video.roomAdmin),
+    [undefined, undefined, true],
+  );
 
   // A link is good for the knock alone, and a guest makes none.
   assert.equal(await refusal(node, hosts.token), "GrantMissing");
@@ -79,7 +100,10 @@ scenario("one link gives each guest an own identity, until it is revoked", share
   await manage(node, room, "DELETE", "invite-links/guest");
   const next = await inviteLink(node, room, "guest");
   assert.equal(next.url, `${node.http}/?room=${room.replaceAll("-", "%2D")}#token=${next.token}`);
-  assert.deepEqual([(await knock(guests.token)).status, (await knock(next.token)).status, (await knock(hosts.token)).status], [401, 200, 200]);
+  assert.deepEqual(
+    [(await knock(guests.token)).status, (await knock(next.token)).status, (await knock(hosts.token)).status],
+    [401, 200, 200],
+  );
   await manage(node, room, "DELETE", "invite-links/guest");
   assert.equal((await knock(next.token)).status, 401);
   assert.equal((await namesIn(node, room)).length, 3);
@@ -89,20 +113,37 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
   const { node } = shared;
   const door = (change) => manage(node, room, change ? "PATCH" : "GET", "door", change);
   const decide = (identity, admitted) => manage(node, room, "PATCH", `visitors/${identity}`, { admitted });
-  const [pupil, encoder, viewer, late] = await Promise.all(["pupil-1", "encoder", "viewer", "late"].map((name) => joinToken(room, name)));
+  const [pupil, encoder, viewer, late] = await Promise.all(
+    ["pupil-1", "encoder", "viewer", "late"].map((name) => joinToken(room, name)),
+  );
 
   await door({ waitingRoom: true });
-  const refusals = [await refusal(node, pupil), await offer(node, "whip", room, encoder), await offer(node, "whep", room, viewer)];
+  const refusals = [
+    await refusal(node, pupil),
+    await offer(node, "whip", room, encoder),
+    await offer(node, "whep", room, viewer),
+  ];
   assert.deepEqual(refusals, Array(3).fill("AwaitingAdmission"));
   assert.deepEqual((await door()).waiting.map(({ name }) => name).sort(), ["encoder", "pupil-1", "viewer"]);
   const own = await rest(node, "PATCH", `/rooms/${room}/visitors/pupil-1`, { token: pupil, body: { admitted: true } });
   assert.equal(own.body.name, "GrantMissing");
-  assert.equal((await rest(node, "PATCH", `/rooms/${room}/door`, { token: await adminToken(room), body: { shut: true } })).status, 400);
+  assert.equal(
+    (await rest(node, "PATCH", `/rooms/${room}/door`, { token: await adminToken(room), body: { shut: true } })).status,
+    400,
+  );
 
   await enter(node, await joinToken(room, "teacher", { roomAdmin: true }), later);
-  for (const [identity, admitted] of [["pupil-1", true], ["encoder", true], ["viewer", false]]) await decide(identity, admitted);
+  for (const [identity, admitted] of [
+    ["pupil-1", true],
+    ["encoder", true],
+    ["viewer", false],
+  ])
+    await decide(identity, admitted);
   await enter(node, pupil, later);
-  assert.deepEqual([await offer(node, "whip", room, encoder), await offer(node, "whep", room, viewer)], [201, "AdmissionDenied"]);
+  assert.deepEqual(
+    [await offer(node, "whip", room, encoder), await offer(node, "whep", room, viewer)],
+    [201, "AdmissionDenied"],
+  );
 
   await door({ locked: true, waitingRoom: false });
   assert.deepEqual([await refusal(node, late), await offer(node, "whip", room, late)], ["RoomLocked", "RoomLocked"]);
@@ -110,8 +151,18 @@ scenario("the waiting room and the lock hold for SDKs, WHIP and WHEP", shared, a
   await door({ locked: false });
   await enter(node, late, later);
 
-  const events = () => shared.webhooks.raw.map(({ body }) => JSON.parse(body)).filter((event) => event.room?.name === room);
-  const about = (identity) => events().filter(({ visitor }) => visitor?.identity === identity).map(({ event }) => event);
+  const events = () =>
+    shared.webhooks.raw.map(({ body }) => JSON.parse(body)).filter((event) => event.room?.name === room);
+  const about = (identity) =>
+    events()
+      .filter(({ visitor }) => visitor?.identity === identity)
+      .map(({ event }) => event);
   await until("the webhook of the lock", () => events().some((event) => event.door?.locked));
-  assert.deepEqual([about("pupil-1"), about("viewer")], [["visitor_waiting", "visitor_admitted"], ["visitor_waiting", "visitor_denied"]]);
+  assert.deepEqual(
+    [about("pupil-1"), about("viewer")],
+    [
+      ["visitor_waiting", "visitor_admitted"],
+      ["visitor_waiting", "visitor_denied"],
+    ],
+  );
 });

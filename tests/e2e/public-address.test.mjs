@@ -63,7 +63,10 @@ scenario("a node that gets no usable address by STUN does not start, and says wh
   const server = later(await stunServer((request) => mapped(request, "0.0.0.0")));
 
   node.env.STOA_RTC__STUN_SERVERS = `["${server.address}"]`;
-  assert.match((await node.failsToStart()).printed, /rtc.stun_servers gave no address: 127.0.0.1:\d+: it advertises 0.0.0.0/);
+  assert.match(
+    (await node.failsToStart()).printed,
+    /rtc.stun_servers gave no address: 127.0.0.1:\d+: it advertises 0.0.0.0/,
+  );
   node.env.STOA_RTC__STUN_SERVERS = `["stun:${server.address}"]`;
   assert.match((await node.failsToStart()).printed, /rtc.stun_servers has "stun:.*which is not HOST:PORT/);
 });

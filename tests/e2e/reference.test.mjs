@@ -34,33 +34,51 @@ async function openedText(page, id) {
   return body.evaluate((element) => element.textContent);
 }
 
-extended("the page draws every operation and schema, and needs nothing outside the prefix", shared, async ({ later }) => {
-  const { paths, components } = await (await fetch(url("/v1/openapi.json"))).json();
-  const operations = Object.values(paths).flatMap(Object.values).map(({ operationId }) => operationId);
-  const ids = [...operations, ...Object.keys(components.schemas).map((name) => `schema-${name}`)];
+extended(
+  "the page draws every operation and schema, and needs nothing outside the prefix",
+  shared,
+  async ({ later }) => {
+    const { paths, components } = await (await fetch(url("/v1/openapi.json"))).json();
+    const operations = Object.values(paths)
+      .flatMap(Object.values)
+      .map(({ operationId }) => operationId);
+    const ids = [...operations, ...Object.keys(components.schemas).map((name) => `schema-${name}`)];
 
-  const page = await openReference(later, "/docs");
-  assert.equal(page.url(), url("/docs/api"));
-  assert.deepEqual((await shownIds(page)).sort(), ids.sort());
+    const page = await openReference(later, "/docs");
+    assert.equal(page.url(), url("/docs/api"));
+    assert.deepEqual((await shownIds(page)).sort(), ids.sort());
 
-  await page.$$eval(".entry", (entries) => {
-    for (const entry of entries) entry.open = true;
-  });
-  await until("every entry to be drawn", () => page.evaluate(() => !document.querySelector(".entry:not(:has(> .body))")));
-  const fragments = await page.$$eval("main a[href^='#']", (links) => links.map(({ hash }) => hash.slice(1)));
-  assert.deepEqual([...new Set(fragments)].sort(), ids);
+    await page.$$eval(".entry", (entries) => {
+      for (const entry of entries) entry.open = true;
+    });
+    await until("every entry to be drawn", () =>
+      page.evaluate(() => !document.querySelector(".entry:not(:has(> .body))")),
+    );
+    const fragments = await page.$$eval("main a[href^='#']", (links) => links.map(({ hash }) => hash.slice(1)));
+    assert.deepEqual([...new Set(fragments)].sort(), ids);
 
-  const loaded = await page.evaluate(() => performance.getEntriesByType("resource").map(({ name }) => name));
-  assert.deepEqual(loaded.filter((name) => !name.startsWith(url("/"))), []);
-  // Chromium reports there what the Content Security Policy has blocked.
-  assert.deepEqual(page.lines, []);
-  assert.match((await fetch(page.url())).headers.get("content-security-policy"), /default-src 'self'/);
-});
+    const loaded = await page.evaluate(() => performance.getEntriesByType("resource").map(({ name }) => name));
+    assert.deepEqual(
+      loaded.filter((name) => !name.startsWith(url("/"))),
+      [],
+    );
+    // Chromium reports there what the Content Security Policy has blocked.
+    assert.deepEqual(page.lines, []);
+    assert.match((await fetch(page.url())).headers.get("content-security-policy"), /default-src 'self'/);
+  },
+);
 
 scenario("a link opens an operation with its parameters, its body and its responses", shared, async ({ later }) => {
   const page = await openReference(later, "/docs/api#createAsset");
   const text = await openedText(page, "createAsset");
-  for (const expected of [`curl -X POST ${url("/v1/assets")}`, "Idempotency-Key", "AssetCreation", "category", "Response 201, 2XX", "Problem"]) {
+  for (const expected of [
+    `curl -X POST ${url("/v1/assets")}`,
+    "Idempotency-Key",
+    "AssetCreation",
+    "category",
+    "Response 201, 2XX",
+    "Problem",
+  ]) {
     assert.ok(text.includes(expected), `${expected} is not in:\n${text}`);
   }
 
@@ -82,27 +100,36 @@ extended("a search narrows the list, and a link leads out of it", shared, async 
   assert.match(await page.$eval("#status", (status) => status.textContent), /^No operation/);
 });
 
-scenario("the .proto files that the page links to are the whole schema, and protobufjs loads them", shared, async ({ later }) => {
-  const page = await openReference(later);
-  const links = await page.$$eval("#proto-files a", (anchors) => anchors.map(({ href }) => href));
-  const paths = readdirSync(join(ROOT, "im/schema/stoa/im/v1")).sort().map((name) => `stoa/im/v1/${name}`);
-  assert.deepEqual(links, paths.map((path) => url(`/docs/proto/${path}`)));
+scenario(
+  "the .proto files that the page links to are the whole schema, and protobufjs loads them",
+  shared,
+  async ({ later }) => {
+    const page = await openReference(later);
+    const links = await page.$$eval("#proto-files a", (anchors) => anchors.map(({ href }) => href));
+    const paths = readdirSync(join(ROOT, "im/schema/stoa/im/v1"))
+      .sort()
+      .map((name) => `stoa/im/v1/${name}`);
+    assert.deepEqual(
+      links,
+      paths.map((path) => url(`/docs/proto/${path}`)),
+    );
 
-  const folder = join(shared.node.data, "proto");
-  for (const path of paths) {
-    const response = await fetch(url(`/docs/proto/${path}`));
-    assert.equal(response.headers.get("content-type"), "text/plain; charset=utf-8");
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), await response.text());
-  }
+    const folder = join(shared.node.data, "proto");
+    for (const path of paths) {
+      const response = await fetch(url(`/docs/proto/${path}`));
+      assert.equal(response.headers.get("content-type"), "text/plain; charset=utf-8");
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), await response.text());
+    }
 
-  const root = new protobuf.Root();
-  root.resolvePath = (_, path) => join(folder, path);
-  root.loadSync(paths).resolveAll();
-  assert.ok(root.lookupType("stoa.im.v1.Account").fields.user);
+    const root = new protobuf.Root();
+    root.resolvePath = (_, path) => join(folder, path);
+    root.loadSync(paths).resolveAll();
+    assert.ok(root.lookupType("stoa.im.v1.Account").fields.user);
 
-  assert.equal((await fetch(url("/docs/proto/stoa/im/v1/missing.proto"))).status, 404);
-});
+    assert.equal((await fetch(url("/docs/proto/stoa/im/v1/missing.proto"))).status, 404);
+  },
+);
 
 /** Runs `stoa check` on a file with this text. */
 function check(text) {
@@ -166,6 +193,11 @@ scenario("the examples of the reference of keys are valid", shared, async () => 
 
   const [commands] = codeBlocks(KEYS_PAGE, "sh");
   const env = { PATH: `${dirname(STOA)}:${process.env.PATH}` };
-  const ran = spawnSync("bash", ["-ec", commands], { cwd: shared.node.data, env, encoding: "utf8", timeout: WITHIN_MS });
+  const ran = spawnSync("bash", ["-ec", commands], {
+    cwd: shared.node.data,
+    env,
+    encoding: "utf8",
+    timeout: WITHIN_MS,
+  });
   assert.match(ran.stdout, /is valid/, ran.stderr);
 });

@@ -15,7 +15,8 @@ import { Signal } from "../harness/signal.mjs";
 import { joinToken } from "../harness/token.mjs";
 import { protocolTimer, until } from "../harness/wait.mjs";
 
-const ask = (node, method, path, body) => ok(node, method, path, { token: chatToken({ sub: "operator", im: undefined, nodeAdmin: true }), body });
+const ask = (node, method, path, body) =>
+  ok(node, method, path, { token: chatToken({ sub: "operator", im: undefined, nodeAdmin: true }), body });
 const command = (node, ...args) => stoa("cluster", ...args, "--url", node.http);
 const logged = (cluster, words) => cluster.all.flatMap(({ log }) => log).filter((line) => line.includes(words)).length;
 
@@ -73,8 +74,13 @@ async function spreadUnevenly(cluster, later, roundTripMs) {
     front.on("message", (packet, { port }) => {
       const from = cluster.all.findIndex(({ base }) => base + 10 === port);
       const delayMs = roundTripMs([from + 1, to + 1]) / 2;
-      const pass = (socket, bytes, toPort) => protocolTimer(delayMs, () => sockets.has(socket) && socket.send(bytes, toPort, "127.0.0.1"));
-      if (!backs.has(port)) backs.set(port, open().on("message", (answer) => pass(front, answer, port)));
+      const pass = (socket, bytes, toPort) =>
+        protocolTimer(delayMs, () => sockets.has(socket) && socket.send(bytes, toPort, "127.0.0.1"));
+      if (!backs.has(port))
+        backs.set(
+          port,
+          open().on("message", (answer) => pass(front, answer, port)),
+        );
       pass(backs.get(port), packet, node.base + 10);
     });
     await once(front, "listening");
@@ -90,101 +96,129 @@ function place(node, region, latitude, longitude) {
 function listsNearest(node, query, regions, headers = {}) {
   return until(`the regions ${regions}`, async () => {
     const { nodes } = await (await fetch(`${node.http}/v1/nearest?${query}`, { headers })).json();
-    assert.deepEqual(nodes.map(({ url }) => url), regions.map((region) => `https://${region}.test`));
+    assert.deepEqual(
+      nodes.map(({ url }) => url),
+      regions.map((region) => `https://${region}.test`),
+    );
     return true;
   });
 }
 
-extended("a standby of its region replaces a voter that stays dead, which comes back as a standby", {}, async ({ room, later }) => {
-  const cluster = await plan(later, 5, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__DEAD_VOTER_AFTER_S: "5" });
-  const [first, second, third] = cluster.all;
-  for (const [index, region] of ["a", "b", "c", "b", "a"].entries()) cluster.all[index].env.STOA_CLUSTER__REGION = region;
-  await first.spawn();
-  await admit(second, first);
-  await admit(third, first);
-  await hasRoles(first, [1, 2, 3]);
-  for (const node of cluster.all.slice(3)) await admit(node, first);
-  await until("two standbys", () => logged(cluster, "the node stands by") === 2);
+extended(
+  "a standby of its region replaces a voter that stays dead, which comes back as a standby",
+  {},
+  async ({ room, later }) => {
+    const cluster = await plan(later, 5, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__DEAD_VOTER_AFTER_S: "5" });
+    const [first, second, third] = cluster.all;
+    for (const [index, region] of ["a", "b", "c", "b", "a"].entries())
+      cluster.all[index].env.STOA_CLUSTER__REGION = region;
+    await first.spawn();
+    await admit(second, first);
+    await admit(third, first);
+    await hasRoles(first, [1, 2, 3]);
+    for (const node of cluster.all.slice(3)) await admit(node, first);
+    await until("two standbys", () => logged(cluster, "the node stands by") === 2);
 
-  await first.end();
-  await hasRoles(second, [2, 3, 5], [1, 4]);
-  await first.spawn();
-  assert.match(await command(second, "status"), /1 +standby /);
+    await first.end();
+    await hasRoles(second, [2, 3, 5], [1, 4]);
+    await first.spawn();
+    assert.match(await command(second, "status"), /1 +standby /);
 
-  // Either standby would give its region the majority.
-  await third.end();
-  await until("the leader to leave the vote", () => logged(cluster, "a dead voter keeps its vote"));
-  await hasRoles(second, [2, 3, 5], [1, 4]);
-  assert.equal((await rooms(first).createRoom({ name: room })).name, room);
-});
+    // Either standby would give its region the majority.
+    await third.end();
+    await until("the leader to leave the vote", () => logged(cluster, "a dead voter keeps its vote"));
+    await hasRoles(second, [2, 3, 5], [1, 4]);
+    assert.equal((await rooms(first).createRoom({ name: room })).name, room);
+  },
+);
 
-scenario("a node beyond the limit stands by until a voter is removed, and a learner gets neither a vote nor the CA's key", {}, async ({ room, later }) => {
-  const cluster = await plan(later, 4, { STOA_CLUSTER__VOTERS: "2" });
-  const [first, learner, voter, standby] = cluster.all;
-  place(first, "frankfurt", 50.1, 8.7);
-  place(learner, "tokyo", 35.7, 139.7);
-  place(standby, "oregon", 46, -119.7);
-  await first.spawn();
-  await admit(learner, first, { STOA_CLUSTER__LEARNER: "true" });
-  await admit(voter, learner);
-  await hasRoles(first, [1, 3], [2]);
+scenario(
+  "a node beyond the limit stands by until a voter is removed, and a learner gets neither a vote nor the CA's key",
+  {},
+  async ({ room, later }) => {
+    const cluster = await plan(later, 4, { STOA_CLUSTER__VOTERS: "2" });
+    const [first, learner, voter, standby] = cluster.all;
+    place(first, "frankfurt", 50.1, 8.7);
+    place(learner, "tokyo", 35.7, 139.7);
+    place(standby, "oregon", 46, -119.7);
+    await first.spawn();
+    await admit(learner, first, { STOA_CLUSTER__LEARNER: "true" });
+    await admit(voter, learner);
+    await hasRoles(first, [1, 3], [2]);
 
-  await admit(standby, first);
-  await until("a standby", () => logged(cluster, "the node stands by"));
-  await hasRoles(first, [1, 3], [2, 4]);
-  assert.deepEqual(cluster.all.map(({ data }) => existsSync(join(data, "data/cluster/identity/ca.key"))), [true, false, true, true]);
-  assert.match(await command(first, "status"), /1 +voter .* frankfurt\n +2 +learner \(never votes\) +follows .* tokyo\n.*\n +4 +standby +follows .* oregon\n/);
+    await admit(standby, first);
+    await until("a standby", () => logged(cluster, "the node stands by"));
+    await hasRoles(first, [1, 3], [2, 4]);
+    assert.deepEqual(
+      cluster.all.map(({ data }) => existsSync(join(data, "data/cluster/identity/ca.key"))),
+      [true, false, true, true],
+    );
+    assert.match(
+      await command(first, "status"),
+      /1 +voter .* frankfurt\n +2 +learner \(never votes\) +follows .* tokyo\n.*\n +4 +standby +follows .* oregon\n/,
+    );
 
-  await listsNearest(learner, "", ["tokyo", "oregon", "frankfurt"]);
-  await listsNearest(voter, "region=oregon", ["oregon", "tokyo", "frankfurt"]);
-  await listsNearest(first, "", ["oregon", "frankfurt", "tokyo"], { "cf-iplatitude": "40.7", "cf-iplongitude": "-74" });
-  const { regions } = await (await fetch(`${first.http}/settings/regions`)).json();
-  assert.deepEqual(regions[0], { region: "frankfurt", url: "https://frankfurt.test", distance: "0" });
-  for (const field of ["region", "latitude", "city"]) {
-    const refusal = await fetch(`${first.http}/v1/nearest?${field}=atlantis`);
-    assert.equal(refusal.status, 400);
-    assert.match(await refusal.text(), new RegExp(field));
-  }
+    await listsNearest(learner, "", ["tokyo", "oregon", "frankfurt"]);
+    await listsNearest(voter, "region=oregon", ["oregon", "tokyo", "frankfurt"]);
+    await listsNearest(first, "", ["oregon", "frankfurt", "tokyo"], {
+      "cf-iplatitude": "40.7",
+      "cf-iplongitude": "-74",
+    });
+    const { regions } = await (await fetch(`${first.http}/settings/regions`)).json();
+    assert.deepEqual(regions[0], { region: "frankfurt", url: "https://frankfurt.test", distance: "0" });
+    for (const field of ["region", "latitude", "city"]) {
+      const refusal = await fetch(`${first.http}/v1/nearest?${field}=atlantis`);
+      assert.equal(refusal.status, 400);
+      assert.match(await refusal.text(), new RegExp(field));
+    }
 
-  await command(first, "remove", "--node", "3");
-  await hasRoles(first, [1, 4], [2]);
-  await assert.rejects(command(first, "add", "--node", "2", "--address", meshAddress(learner)), /node 2 has joined with cluster.learner/);
+    await command(first, "remove", "--node", "3");
+    await hasRoles(first, [1, 4], [2]);
+    await assert.rejects(
+      command(first, "add", "--node", "2", "--address", meshAddress(learner)),
+      /node 2 has joined with cluster.learner/,
+    );
 
-  await learner.end();
-  await listsNearest(first, "region=tokyo", ["oregon", "frankfurt"]);
-  await learner.spawn();
-  assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
+    await learner.end();
+    await listsNearest(first, "region=tokyo", ["oregon", "frankfurt"]);
+    await learner.spawn();
+    assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
 
-  const signal = await Signal.open(learner, await joinToken(room, "ada"));
-  assert.equal((await signal.told("join")).value.serverInfo.region, "tokyo");
-  signal.socket.close();
+    const signal = await Signal.open(learner, await joinToken(room, "ada"));
+    assert.equal((await signal.told("join")).value.serverInfo.region, "tokyo");
+    signal.socket.close();
 
-  await standby.end();
-  standby.env.STOA_CLUSTER__LEARNER = "true";
-  assert.match((await standby.failsToStart()).printed, /cluster.learner is for a new node/);
-});
+    await standby.end();
+    standby.env.STOA_CLUSTER__LEARNER = "true";
+    assert.match((await standby.failsToStart()).printed, /cluster.learner is for a new node/);
+  },
+);
 
-extended("a free vote passes over a standby that is far from another voter, and one that is frozen", {}, async ({ later }) => {
-  const cluster = await plan(later, 6, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__ROUND_TRIP_MS: "100" });
-  const [first, ...others] = cluster.all;
-  // Seen from the leader, node 6 is the worst choice.
-  await spreadUnevenly(cluster, later, (pair) => {
-    if (pair.includes(2) && pair.includes(4)) return 400;
-    return pair.includes(6) ? 50 : 0;
-  });
-  await first.spawn();
-  for (const node of others.slice(0, 2)) await admit(node, first);
-  await hasRoles(first, [1, 2, 3]);
-  for (const node of others.slice(2)) await admit(node, first);
-  await until("three standbys", () => logged(cluster, "the node stands by") >= 3);
+extended(
+  "a free vote passes over a standby that is far from another voter, and one that is frozen",
+  {},
+  async ({ later }) => {
+    const cluster = await plan(later, 6, { STOA_CLUSTER__VOTERS: "3", STOA_CLUSTER__ROUND_TRIP_MS: "100" });
+    const [first, ...others] = cluster.all;
+    // Seen from the leader, node 6 is the worst choice.
+    await spreadUnevenly(cluster, later, (pair) => {
+      if (pair.includes(2) && pair.includes(4)) return 400;
+      return pair.includes(6) ? 50 : 0;
+    });
+    await first.spawn();
+    for (const node of others.slice(0, 2)) await admit(node, first);
+    await hasRoles(first, [1, 2, 3]);
+    for (const node of others.slice(2)) await admit(node, first);
+    await until("three standbys", () => logged(cluster, "the node stands by") >= 3);
 
-  cluster.all[4].child.kill("SIGSTOP");
-  await command(first, "add", "--node", "3", "--address", cluster.all[2].env.STOA_CLUSTER__ADDRESS, "--learner");
-  await hasRoles(first, [1, 2, 6], [3, 4, 5]);
+    cluster.all[4].child.kill("SIGSTOP");
+    await command(first, "add", "--node", "3", "--address", cluster.all[2].env.STOA_CLUSTER__ADDRESS, "--learner");
+    await hasRoles(first, [1, 2, 6], [3, 4, 5]);
 
-  await command(first, "add", "--node", "6", "--address", cluster.all[5].env.STOA_CLUSTER__ADDRESS, "--learner");
-  assert.match(await command(first, "status"), /warning: A vote is free/);
-});
+    await command(first, "add", "--node", "6", "--address", cluster.all[5].env.STOA_CLUSTER__ADDRESS, "--learner");
+    assert.match(await command(first, "status"), /warning: A vote is free/);
+  },
+);
 
 extended("of seven nodes that join at once, five vote", {}, async ({ later }) => {
   const cluster = await plan(later, 7);
@@ -232,20 +266,28 @@ scenario("voters that are 250 ms apart take writes, also after their leader has 
   assert.equal((await rooms(survivor).listRooms()).length, 4);
 });
 
-extended("a far learner needs no setting, and a leader that lacks it among far voters says so and gives way", {}, async ({ room, later }) => {
-  const cluster = await plan(later, 3);
-  const setRoundTrip = await spreadOut(cluster, later);
-  const [first, learner, voter] = cluster.all;
-  await first.spawn();
-  await setRoundTrip(250);
-  await admit(learner, first, { STOA_CLUSTER__LEARNER: "true" });
-  assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
+extended(
+  "a far learner needs no setting, and a leader that lacks it among far voters says so and gives way",
+  {},
+  async ({ room, later }) => {
+    const cluster = await plan(later, 3);
+    const setRoundTrip = await spreadOut(cluster, later);
+    const [first, learner, voter] = cluster.all;
+    await first.spawn();
+    await setRoundTrip(250);
+    await admit(learner, first, { STOA_CLUSTER__LEARNER: "true" });
+    assert.equal((await rooms(learner).createRoom({ name: room })).name, room);
 
-  await setRoundTrip(0);
-  await admit(voter, first, { STOA_CLUSTER__ROUND_TRIP_MS: "250" });
-  await hasRoles(first, [1, 3], [2]);
-  await setRoundTrip(250);
-  await until("a warning", async () => /voters 1 and 3 are 2\d\d ms apart.*cluster.round_trip_ms/.test((await ask(first, "GET", "/nodes")).warnings.join()));
-  await until("the other voter to lead", async () => (await cluster.leader()) === 3);
-  await rooms(first).createRoom({ name: `${room}-far` });
-});
+    await setRoundTrip(0);
+    await admit(voter, first, { STOA_CLUSTER__ROUND_TRIP_MS: "250" });
+    await hasRoles(first, [1, 3], [2]);
+    await setRoundTrip(250);
+    await until("a warning", async () =>
+      /voters 1 and 3 are 2\d\d ms apart.*cluster.round_trip_ms/.test(
+        (await ask(first, "GET", "/nodes")).warnings.join(),
+      ),
+    );
+    await until("the other voter to lead", async () => (await cluster.leader()) === 3);
+    await rooms(first).createRoom({ name: `${room}-far` });
+  },
+);

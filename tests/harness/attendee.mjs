@@ -36,14 +36,21 @@ export class Attendee {
 
   /** Waits until something is on the page, or with `isThere` false until it is gone. */
   finds(selector, isThere = true) {
-    return until(`${this.identity} to find ${isThere ? "" : "no "}${selector}`, async () => ((await this.page.$(selector)) !== null) === isThere);
+    return until(
+      `${this.identity} to find ${isThere ? "" : "no "}${selector}`,
+      async () => ((await this.page.$(selector)) !== null) === isThere,
+    );
   }
 
   /** Clicks with the mouse on the button in sight that is called so. */
   async press(label, within = "body") {
     const find = (label, within) =>
-      [...document.querySelectorAll(`${within} button`)].find((one) => one.checkVisibility() && !one.disabled && (one.ariaLabel ?? one.textContent.trim()) === label);
-    const button = await until(`${this.identity} to find “${label}”`, async () => (await this.page.evaluateHandle(find, label, within)).asElement());
+      [...document.querySelectorAll(`${within} button`)].find(
+        (one) => one.checkVisibility() && !one.disabled && (one.ariaLabel ?? one.textContent.trim()) === label,
+      );
+    const button = await until(`${this.identity} to find “${label}”`, async () =>
+      (await this.page.evaluateHandle(find, label, within)).asElement(),
+    );
     await button.click();
   }
 
@@ -69,13 +76,19 @@ export class Attendee {
   /** Waits until what has the focus is called so. */
   focuses(label) {
     const called = () => document.activeElement.ariaLabel ?? document.activeElement.textContent.trim().slice(0, 40);
-    return until(`${this.identity}'s focus to be on “${label}”`, async () => (await this.page.evaluate(called)) === label);
+    return until(
+      `${this.identity}'s focus to be on “${label}”`,
+      async () => (await this.page.evaluate(called)) === label,
+    );
   }
 
   /** Waits until the server has told this page that another's microphone is on, or off. */
   seesMicrophone(identity, isOn) {
     const state = (identity) => window.stoa.room.remoteParticipants.get(identity)?.isMicrophoneEnabled;
-    return until(`${identity}'s microphone to be ${isOn ? "on" : "off"}`, async () => (await this.page.evaluate(state, identity)) === isOn);
+    return until(
+      `${identity}'s microphone to be ${isOn ? "on" : "off"}`,
+      async () => (await this.page.evaluate(state, identity)) === isOn,
+    );
   }
 
   /** Where an element is, once it has come to rest. */
@@ -96,13 +109,19 @@ export class Attendee {
     await this.page.screenshot({ path: `${OUT}meeting-${name}.png` });
 
     await assertAccessible(this.page);
-    const { wide, width } = await this.page.evaluate(() => ({ wide: document.querySelector(".call").scrollWidth, width: innerWidth }));
+    const { wide, width } = await this.page.evaluate(() => ({
+      wide: document.querySelector(".call").scrollWidth,
+      width: innerWidth,
+    }));
     assert.ok(wide <= width, `the call is ${wide} wide`);
     this.assertSound();
   }
 
   assertSound() {
-    assert.deepEqual(this.page.lines.filter((line) => line.startsWith("page error")), []);
+    assert.deepEqual(
+      this.page.lines.filter((line) => line.startsWith("page error")),
+      [],
+    );
   }
 
   close() {

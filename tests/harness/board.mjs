@@ -12,15 +12,30 @@ import { until } from "./wait.mjs";
 const SHEET = ".board-canvas";
 
 /** The board's colours, and that of its paper. */
-export const COLORS = { black: [27, 27, 27], red: [217, 45, 32], blue: [23, 92, 211], green: [9, 146, 80], white: [255, 255, 255] };
+export const COLORS = {
+  black: [27, 27, 27],
+  red: [217, 45, 32],
+  blue: [23, 92, 211],
+  green: [9, 146, 80],
+  white: [255, 255, 255],
+};
 
 /** Whether a pixel has a colour, as far as JPEG and video keep it. */
 export const isColor = (pixel, color) => color.every((value, index) => Math.abs(pixel[index] - value) < 40);
 
 /** Joins by the call page without camera and microphone. `server` is a node or a balancer. */
-export async function enterCall(browser, server, room, identity, { isHost = false, query = "", size = { width: 1280, height: 800 } } = {}) {
+export async function enterCall(
+  browser,
+  server,
+  room,
+  identity,
+  { isHost = false, query = "", size = { width: 1280, height: 800 } } = {},
+) {
   const token = await joinToken(room, identity, { roomAdmin: isHost });
-  const page = await browser.open(`${server.http}/?room=${room}&name=${identity}&join=1&camera=0&mic=0${query}#token=${token}`, size);
+  const page = await browser.open(
+    `${server.http}/?room=${room}&name=${identity}&join=1&camera=0&mic=0${query}#token=${token}`,
+    size,
+  );
   await page.waitForSelector(".bar");
   return { page, identity, token, close: () => page.close() };
 }
@@ -41,7 +56,8 @@ export async function openBoard(page) {
 export const press = (page, action) => page.locator(`:is(.board, .board-options) [data-action="${action}"]`).click();
 
 /** Waits until the page that is shown has this many elements. */
-export const boardShows = (page, count) => page.waitForSelector(`.board [data-elements="${count}"]`, { timeout: 120_000 });
+export const boardShows = (page, count) =>
+  page.waitForSelector(`.board [data-elements="${count}"]`, { timeout: 120_000 });
 
 /** Waits until the board says, for example, "Page 2 of 3". */
 export const boardIsAt = (page, position) =>
@@ -74,7 +90,8 @@ export async function addSlides(page, ...paths) {
 export async function slidesPdf(chromium, colors) {
   const page = await chromium.open("about:blank");
   const slides = colors.map((color, index) => `<h1 style="background: rgb(${color})">Slide ${index + 1}</h1>`);
-  const style = "body { margin: 0 } h1 { box-sizing: border-box; height: 9in; margin: 0; padding: 0.5in; font: 0.8in sans-serif; break-inside: avoid }";
+  const style =
+    "body { margin: 0 } h1 { box-sizing: border-box; height: 9in; margin: 0; padding: 0.5in; font: 0.8in sans-serif; break-inside: avoid }";
   await page.setContent(`<style>${style}</style>${slides.join("")}`);
 
   const path = join(mkdtempSync(join(tmpdir(), "stoa-slides-")), "slides.pdf");
@@ -86,14 +103,33 @@ export async function slidesPdf(chromium, colors) {
 /** A PDF as scanners make it: an image in JPEG 2000, and text in a Chinese font that is not embedded. */
 export function scannedPdf(color) {
   const source = `color=0x${Buffer.from(color).toString("hex")}:160x90`;
-  const image = execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", source, "-frames:v", "1", "-pix_fmt", "rgb24", "-c:v", "jpeg2000", "-f", "image2pipe", "-"]);
+  const image = execFileSync("ffmpeg", [
+    "-v",
+    "error",
+    "-f",
+    "lavfi",
+    "-i",
+    source,
+    "-frames:v",
+    "1",
+    "-pix_fmt",
+    "rgb24",
+    "-c:v",
+    "jpeg2000",
+    "-f",
+    "image2pipe",
+    "-",
+  ]);
   const stream = (keys, bytes) => `<<${keys}/Length ${bytes.length}>>\nstream\n${bytes}\nendstream`;
   const objects = [
     "<</Type/Catalog/Pages 2 0 R>>",
     "<</Type/Pages/Kids[3 0 R]/Count 1>>",
     "<</Type/Page/Parent 2 0 R/MediaBox[0 0 160 90]/Contents 4 0 R/Resources<</XObject<</I 5 0 R>>/Font<</F 6 0 R>>>>>>",
     stream("", "q 160 0 0 90 0 0 cm /I Do Q BT /F 9 Tf <4F60> Tj ET"),
-    stream("/Subtype/Image/Width 160/Height 90/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/JPXDecode", image.toString("latin1")),
+    stream(
+      "/Subtype/Image/Width 160/Height 90/ColorSpace/DeviceRGB/BitsPerComponent 8/Filter/JPXDecode",
+      image.toString("latin1"),
+    ),
     "<</Type/Font/Subtype/Type0/BaseFont/STSong-Light/Encoding/UniGB-UCS2-H/DescendantFonts[7 0 R]>>",
     "<</Type/Font/Subtype/CIDFontType0/BaseFont/STSong-Light/FontDescriptor<</FontName/STSong-Light/Flags 6>>>>",
   ];
@@ -111,7 +147,11 @@ export function colorAt(page, [x, y], within = SHEET) {
     context.fillRect(0, 0, 1, 1);
     for (const canvas of holder.querySelectorAll("canvas")) {
       const scale = Math.max(canvas.width / 1600, canvas.height / 900);
-      context.drawImage(canvas, -Math.floor(canvas.width / 2 + (x - 800) * scale), -Math.floor(canvas.height / 2 + (y - 450) * scale));
+      context.drawImage(
+        canvas,
+        -Math.floor(canvas.width / 2 + (x - 800) * scale),
+        -Math.floor(canvas.height / 2 + (y - 450) * scale),
+      );
     }
     return [...context.getImageData(0, 0, 1, 1).data];
   };

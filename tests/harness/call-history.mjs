@@ -6,11 +6,14 @@ import { until } from "./wait.mjs";
 export const operatorToken = () => chatToken({ sub: "operator", im: undefined, nodeAdmin: true });
 
 /** What follows `/v1/history/calls`. */
-export const readHistory = (node, path = "", token = operatorToken()) => ok(node, "GET", `/history/calls${path}`, { token });
+export const readHistory = (node, path = "", token = operatorToken()) =>
+  ok(node, "GET", `/history/calls${path}`, { token });
 
 /** The latest call of a room, with its `sessions`. */
 export async function latestCall(node, room) {
-  const { calls: [call] } = await readHistory(node, `?room=${encodeURIComponent(room)}&limit=1`);
+  const {
+    calls: [call],
+  } = await readHistory(node, `?room=${encodeURIComponent(room)}&limit=1`);
   return { ...call, ...(await readHistory(node, `/${call.id}/sessions`)) };
 }
 

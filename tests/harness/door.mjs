@@ -12,12 +12,17 @@ export async function manage(node, room, method, path, body) {
 }
 
 /** `{url, token, expiresAt}` of a link for the role "guest" or "host". */
-export const inviteLink = (node, room, role, validFor) => manage(node, room, "POST", "invite-links", { role, validFor });
+export const inviteLink = (node, room, role, validFor) =>
+  manage(node, room, "POST", "invite-links", { role, validFor });
 
 /** Somebody with a link. The function knocks at a node, and gives `{state, identity, token}`. */
 export function linkBearer(room, link, name) {
   const device = randomUUID();
-  return (node, fields) => ok(node, "POST", `/rooms/${encodeURIComponent(room)}/knock`, { token: link.token, body: { name, device, ...fields } });
+  return (node, fields) =>
+    ok(node, "POST", `/rooms/${encodeURIComponent(room)}/knock`, {
+      token: link.token,
+      body: { name, device, ...fields },
+    });
 }
 
 /** A browser of its own at the call page. */
@@ -25,7 +30,8 @@ export class Attendee {
   /** Opens a link with more options, such as `{join: 1}`. Camera and microphone are off unless they say so. */
   static async open(browser, link, name, options = {}, size = { width: 1280, height: 800 }) {
     const url = new URL(link);
-    for (const [key, value] of Object.entries({ name, camera: 0, mic: 0, ...options })) url.searchParams.set(key, value);
+    for (const [key, value] of Object.entries({ name, camera: 0, mic: 0, ...options }))
+      url.searchParams.set(key, value);
     return Object.assign(new Attendee(), { identity: name, page: await browser.open(url.href, size) });
   }
 
@@ -39,8 +45,12 @@ export class Attendee {
   async press(label) {
     const focus = (label) => {
       const nameOf = (control) => control.getAttribute("aria-label") ?? control.textContent.trim();
-      const controls = [...(document.querySelector("dialog[open]") ?? document).querySelectorAll("button, summary, [role^=menuitem]")];
-      const found = controls.find((control) => control.checkVisibility() && !control.matches(":disabled") && nameOf(control).startsWith(label));
+      const controls = [
+        ...(document.querySelector("dialog[open]") ?? document).querySelectorAll("button, summary, [role^=menuitem]"),
+      ];
+      const found = controls.find(
+        (control) => control.checkVisibility() && !control.matches(":disabled") && nameOf(control).startsWith(label),
+      );
       found?.focus();
       return found === document.activeElement;
     };
@@ -61,9 +71,18 @@ export class Attendee {
     const others = () => {
       const { room } = window.stoa;
       const isInCall = document.body.dataset.view === "call" && room.state === "connected";
-      return isInCall && [...room.remoteParticipants.values()].map(({ name }) => name).sort().join();
+      return (
+        isInCall &&
+        [...room.remoteParticipants.values()]
+          .map(({ name }) => name)
+          .sort()
+          .join()
+      );
     };
-    return until(`${this.identity} to be with [${names}]`, async () => (await this.page.evaluate(others)) === names.toSorted().join());
+    return until(
+      `${this.identity} to be with [${names}]`,
+      async () => (await this.page.evaluate(others)) === names.toSorted().join(),
+    );
   }
 
   /** Reloads the page, which a call asks about, and presses Join. */

@@ -39,7 +39,17 @@ export class StoaEdge extends StoaNode {
  * @returns {Promise<StoaEdge>}
  */
 export async function startEdge(upstreams, options = {}) {
-  const { name, dev = false, key = dev ? undefined : EDGE_KEY, config, env, args = [], under = [], ready = true, base } = options;
+  const {
+    name,
+    dev = false,
+    key = dev ? undefined : EDGE_KEY,
+    config,
+    env,
+    args = [],
+    under = [],
+    ready = true,
+    base,
+  } = options;
   if (!existsSync(STOA)) throw new Error(`${STOA} is not built: run cargo build -p stoa`);
 
   const edge = Object.assign(new StoaEdge(), { identity: name, program: STOA, under });

@@ -38,12 +38,19 @@ export class Person {
   /** Presses the button in sight that is called so, within what `selector` finds. */
   async press(label, selector = "body") {
     await until(`${this.name} to press ${label}`, () =>
-      this.page.$eval(selector, (root, label) => {
-        const called = (b) => b.getAttribute("aria-label") ?? b.innerText;
-        const button = [...root.querySelectorAll("button, a")].find((b) => b.checkVisibility() && called(b).startsWith(label));
-        button?.click();
-        return Boolean(button);
-      }, label));
+      this.page.$eval(
+        selector,
+        (root, label) => {
+          const called = (b) => b.getAttribute("aria-label") ?? b.innerText;
+          const button = [...root.querySelectorAll("button, a")].find(
+            (b) => b.checkVisibility() && called(b).startsWith(label),
+          );
+          button?.click();
+          return Boolean(button);
+        },
+        label,
+      ),
+    );
   }
 
   /**
@@ -56,7 +63,8 @@ export class Person {
         const found = document.querySelector(selector);
         found?.click();
         return Boolean(found);
-      }, selector));
+      }, selector),
+    );
   }
 
   /** Types into the field in sight that is called so. */
@@ -84,10 +92,13 @@ export class Person {
     await this.press("Chats", ".tabs");
     await until(`${this.name} to open the chat with ${name}`, () =>
       this.page.evaluate((name) => {
-        const row = [...document.querySelectorAll(".talk")].find((row) => row.querySelector(".talk-name").innerText.includes(name));
+        const row = [...document.querySelectorAll(".talk")].find((row) =>
+          row.querySelector(".talk-name").innerText.includes(name),
+        );
         row?.click();
         return Boolean(row);
-      }, name));
+      }, name),
+    );
     await until("the chat to open", () => this.page.$(".thread"));
   }
 
@@ -122,6 +133,9 @@ export class Person {
   }
 
   assertSound() {
-    assert.deepEqual(this.page.lines.filter((line) => line.startsWith("page error")), []);
+    assert.deepEqual(
+      this.page.lines.filter((line) => line.startsWith("page error")),
+      [],
+    );
   }
 }

@@ -12,10 +12,24 @@ import { until } from "./wait.mjs";
 export async function soundServer() {
   const home = mkdtempSync(join(tmpdir(), "stoa-sound-"));
   const socket = join(home, "socket");
-  const options = ["-n", "--daemonize=no", "--exit-idle-time=-1", "--use-pid-file=no", "--disable-shm=yes", "--realtime=no", "--high-priority=no"];
-  const modules = ["--load=module-null-sink norewinds=1", `--load=module-native-protocol-unix auth-anonymous=1 socket=${socket}`];
+  const options = [
+    "-n",
+    "--daemonize=no",
+    "--exit-idle-time=-1",
+    "--use-pid-file=no",
+    "--disable-shm=yes",
+    "--realtime=no",
+    "--high-priority=no",
+  ];
+  const modules = [
+    "--load=module-null-sink norewinds=1",
+    `--load=module-native-protocol-unix auth-anonymous=1 socket=${socket}`,
+  ];
 
-  const child = spawn("pulseaudio", [...options, ...modules], { stdio: "ignore", env: { PATH: process.env.PATH, HOME: home, XDG_RUNTIME_DIR: home } });
+  const child = spawn("pulseaudio", [...options, ...modules], {
+    stdio: "ignore",
+    env: { PATH: process.env.PATH, HOME: home, XDG_RUNTIME_DIR: home },
+  });
   const exited = once(child, "exit");
   process.once("exit", () => child.kill());
   await until("PulseAudio to listen", () => existsSync(socket));

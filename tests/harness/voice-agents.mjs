@@ -33,7 +33,13 @@ export async function startWorker({ command, folder }, node, agentName, later) {
 
 /** Waits until a worker that was started by `serveInShell` has registered. */
 export async function registered(worker, later) {
-  later({ script: "worker", close: worker.close, get log() { return [worker.printed, worker.output]; } });
+  later({
+    script: "worker",
+    close: worker.close,
+    get log() {
+      return [worker.printed, worker.output];
+    },
+  });
   await until("the worker to register", () => {
     if (worker.exitCode !== null) throw Object.assign(new Error(`the worker ended: ${worker.output}`), { fatal: true });
     return worker.printed.includes("registered worker");
@@ -53,7 +59,8 @@ export function call(node, token, later) {
     log,
     close: child.close,
     do: (line) => child.stdin.write(`${line}\n`),
-    reads: (pattern, number = 0, withinMs) => until(`the caption ${pattern}`, () => captions(pattern)[number], withinMs),
+    reads: (pattern, number = 0, withinMs) =>
+      until(`the caption ${pattern}`, () => captions(pattern)[number], withinMs),
     hears: (agent) => until("the agent's voice", () => events("sound").some(({ identity }) => identity === agent)),
     hangUp: () => {
       child.stdin.end();

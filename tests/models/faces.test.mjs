@@ -22,12 +22,24 @@ const ERASE = { video: { speed: "fastest" }, picture: { erase: [{ faces: true }]
 
 // The node has both detectors, and must take the better one.
 const seetaFace = `[media]\nface_model = "${SEETA_FACE}"\n${FOLDER}`;
-const shared = stage({ node: async () => ({ dev: true, env: EAGER, config: seetaFace + (await installEngines("faces")).config }) });
+const shared = stage({
+  node: async () => ({ dev: true, env: EAGER, config: seetaFace + (await installEngines("faces")).config }),
+});
 
 /** Twelve faces: each portrait in three sizes, rolled to the left and to the right. */
 const crowd = (degrees) =>
-  [[80, 85], [48, 225], [24, 320]].flatMap(([side, y]) =>
-    ["collins", "hopper", "collins", "hopper"].map((name, column) => ({ name, side, x: 80 + 160 * column, y, roll: column < 2 ? degrees : -degrees })),
+  [
+    [80, 85],
+    [48, 225],
+    [24, 320],
+  ].flatMap(([side, y]) =>
+    ["collins", "hopper", "collins", "hopper"].map((name, column) => ({
+      name,
+      side,
+      x: 80 + 160 * column,
+      y,
+      roll: column < 2 ? degrees : -degrees,
+    })),
   );
 
 /** How far all has moved to the right in a frame. */
@@ -41,19 +53,34 @@ async function videoOf(name, faces) {
     const face = PORTRAITS[portrait];
     const around = `crop=${2 * face.side}:${2 * face.side}:${face.x - face.side}:${face.y - face.side}`;
     inputs.push(await photograph(portrait));
-    filters.push(`[${index + 1}]format=rgba,${around},rotate=${roll}*PI/180:c=none,scale=${2 * side}:${2 * side}[f${index}]`);
+    filters.push(
+      `[${index + 1}]format=rgba,${around},rotate=${roll}*PI/180:c=none,scale=${2 * side}:${2 * side}[f${index}]`,
+    );
     filters.push(`[b${index}][f${index}]overlay=${x - side}:${y - side}[b${index + 1}]`);
   }
-  filters.push(`[b${faces.length}]format=yuv420p,pad=660:360:20:0,loop=${FRAMES}:1,setpts=N/25/TB,crop=640:360:'20-2*floor(n/8)':0,noise=alls=3:allf=t,setsar=1`);
+  filters.push(
+    `[b${faces.length}]format=yuv420p,pad=660:360:20:0,loop=${FRAMES}:1,setpts=N/25/TB,crop=640:360:'20-2*floor(n/8)':0,noise=alls=3:allf=t,setsar=1`,
+  );
 
   const path = join(scratch, `${name}.mp4`);
-  await ffmpeg(...inputs.flatMap((input) => ["-i", input]), "-filter_complex", filters.join(";"), "-frames:v", `${FRAMES}`, "-preset", "veryfast", path);
+  await ffmpeg(
+    ...inputs.flatMap((input) => ["-i", input]),
+    "-filter_complex",
+    filters.join(";"),
+    "-frames:v",
+    `${FRAMES}`,
+    "-preset",
+    "veryfast",
+    path,
+  );
   return path;
 }
 
 /** Returns a function that gives the fine detail of a square in a frame. */
 async function detailIn(path) {
-  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-pix_fmt", "gray", "-f", "rawvideo", "-"], { encoding: "buffer" });
+  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-pix_fmt", "gray", "-f", "rawvideo", "-"], {
+    encoding: "buffer",
+  });
   assert.equal(stdout.length, FRAMES * 640 * 360);
 
   return (frame, { x, y, side }) => {
@@ -75,7 +102,10 @@ async function erased(node, input, squares) {
   const after = await detailIn(path);
 
   const frames = Array.from({ length: FRAMES }, (_, frame) => frame);
-  const hidden = squares.map((square) => (100 * frames.filter((frame) => after(frame, square) < DETAIL_MAX * before(frame, square)).length) / FRAMES);
+  const hidden = squares.map(
+    (square) =>
+      (100 * frames.filter((frame) => after(frame, square) < DETAIL_MAX * before(frame, square)).length) / FRAMES,
+  );
   return { hidden, cpuSeconds };
 }
 
@@ -92,7 +122,8 @@ test("faces are hidden at up to 45 degrees of roll, and what lies between them i
     const yuNet = await erased(shared.node, input, [...faces, ...between]);
     const seeta = await erased(old, input, faces);
 
-    const told = ({ hidden, cpuSeconds }) => `${mean(hidden.slice(0, faces.length)).toFixed(1)} % in ${cpuSeconds.toFixed(1)} s of a core`;
+    const told = ({ hidden, cpuSeconds }) =>
+      `${mean(hidden.slice(0, faces.length)).toFixed(1)} % in ${cpuSeconds.toFixed(1)} s of a core`;
     t.diagnostic(`${degrees} degrees: YuNet hides ${told(yuNet)}, SeetaFace ${told(seeta)}`);
     assert.deepEqual(yuNet.hidden, [...faces.map(() => 100), 0, 0, 0], `${degrees} degrees`);
   }
@@ -108,10 +139,21 @@ test("an upright crop follows a face that is tilted", async () => {
   const face = { name: "hopper", side: 60, x: 100, y: 160, roll: -45 };
   const picture = { upright: { follow: "face" } };
 
-  const { path } = await runStep(shared.node, await videoOf("aside", [face]), "transcode", { video: { speed: "fastest" }, picture });
+  const { path } = await runStep(shared.node, await videoOf("aside", [face]), "transcode", {
+    video: { speed: "fastest" },
+    picture,
+  });
 
   // Gravel is grey, so all that is reddish is the portrait.
-  const reddish = ["-vf", "extractplanes=v,lut=c0='255*gt(val,140)',scale=100:1:flags=area", "-frames:v", "1", "-f", "rawvideo", "-"];
+  const reddish = [
+    "-vf",
+    "extractplanes=v,lut=c0='255*gt(val,140)',scale=100:1:flags=area",
+    "-frames:v",
+    "1",
+    "-f",
+    "rawvideo",
+    "-",
+  ];
   const columns = [...(await run("ffmpeg", ["-v", "error", "-i", path, ...reddish], { encoding: "buffer" })).stdout];
   const middle = mean(columns.map((value, x) => value * x)) / mean(columns);
   assert.ok(Math.abs(middle - 50) < 12, `the face is at ${middle} % of the width`);

@@ -35,7 +35,11 @@ test("after one command, a running node gives an upload subtitles and chapters",
   assert.equal((await stoa("models", "install", "--offline", ...node)).stdout.match(/: up to date/g).length, 4);
 
   const { id } = await api.ask("POST", "/v1/tasks", task);
-  await until("subtitles and a summary", async () => (await api.ask("GET", `/v1/tasks/${id}?wait=20`)).finishedAt, SLOW.timeout);
+  await until(
+    "subtitles and a summary",
+    async () => (await api.ask("GET", `/v1/tasks/${id}?wait=20`)).finishedAt,
+    SLOW.timeout,
+  );
   const ended = await api.ended(id);
   assert.equal(ended.state, "done", JSON.stringify(ended.steps));
 
@@ -51,7 +55,9 @@ test("after one command, a running node gives an upload subtitles and chapters",
   assert.ok(chapters.length > 0 && chapters.every((chapter) => chapter.title !== ""));
   assert.equal((await textAt(urls.chapters)).match(/ --> /g).length, chapters.length);
   assert.ok(chapters[0].start === 0 && chapters.at(-1).end > film.seconds - 1);
-  t.diagnostic(`${found} of ${spoken.length} words are in the subtitles; chapters: ${chapters.map((chapter) => chapter.title).join(" | ")}`);
+  t.diagnostic(
+    `${found} of ${spoken.length} words are in the subtitles; chapters: ${chapters.map((chapter) => chapter.title).join(" | ")}`,
+  );
 });
 
 test("a downloaded folder installs and repairs without a network, for the owner of the data", SLOW, async () => {
@@ -69,7 +75,10 @@ test("a downloaded folder installs and repairs without a network, for the owner 
 
   // The second of two at once waits, and finds nothing to do.
   const both = await Promise.all([offline(), offline()]);
-  assert.deepEqual(both.map(({ stdout }) => stdout).sort(), ["faces: installed with the model yunet, and tested\n", "faces: up to date\n"]);
+  assert.deepEqual(both.map(({ stdout }) => stdout).sort(), [
+    "faces: installed with the model yunet, and tested\n",
+    "faces: up to date\n",
+  ]);
   const faces = join(data, "models/faces");
   const owners = readdirSync(faces, { recursive: true }).map((file) => statSync(join(faces, file)).uid);
   assert.deepEqual([...new Set(owners)], [owner]);

@@ -43,6 +43,7 @@ export async function install(...args) {
  */
 export async function installEngines(...engines) {
   const folder = process.env.MODELS ?? join(CACHE, "models");
-  if (process.env.MODELS === undefined) await install("--folder", folder, ...(await installOptions(engines)), ...engines);
+  if (process.env.MODELS === undefined)
+    await install("--folder", folder, ...(await installOptions(engines)), ...engines);
   return { folder, config: `[media.speech]\nfolder = "${folder}"\n` };
 }

@@ -41,7 +41,13 @@ const TOPICS = [
 
 // One thread, so that the processor time is that of the work alone.
 const ONE_THREAD = "threads = 1\n[media.language]\nthreads = 1\n";
-const shared = stage({ node: async () => ({ dev: true, env: EAGER, config: (await installEngines("speech", "language")).config + ONE_THREAD }) });
+const shared = stage({
+  node: async () => ({
+    dev: true,
+    env: EAGER,
+    config: (await installEngines("speech", "language")).config + ONE_THREAD,
+  }),
+});
 
 /** Of the node's workers that have ended; see proc_pid_stat(5). */
 function workerSeconds() {
@@ -53,7 +59,11 @@ function workerSeconds() {
 async function run(api, asset, step) {
   const before = workerSeconds();
   const { id } = await api.ask("POST", "/v1/tasks", { input: { asset }, steps: [step] });
-  await until(`the step ${step.kind}`, async () => (await api.ask("GET", `/v1/tasks/${id}?wait=20`)).finishedAt, WITHIN_MS);
+  await until(
+    `the step ${step.kind}`,
+    async () => (await api.ask("GET", `/v1/tasks/${id}?wait=20`)).finishedAt,
+    WITHIN_MS,
+  );
 
   const task = await api.ended(id);
   assert.equal(task.state, "done", JSON.stringify(task.steps));
@@ -67,14 +77,17 @@ function wordErrorRate(said, heard) {
 
   for (const word of wanted) {
     const next = [row[0] + 1];
-    for (const [index, other] of given.entries()) next.push(Math.min(row[index] + Number(word !== other), row[index + 1] + 1, next[index] + 1));
+    for (const [index, other] of given.entries())
+      next.push(Math.min(row[index] + Number(word !== other), row[index + 1] + 1, next[index] + 1));
     row = next;
   }
 
   return row.at(-1) / wanted.length;
 }
 
-test("under 10 % of a talk's words are wrong, and its summary has the topics as chapters", { timeout: 2 * WITHIN_MS }, async (t) => {
+test("under 10 % of a talk's words are wrong, and its summary has the topics as chapters", {
+  timeout: 2 * WITHIN_MS,
+}, async (t) => {
   const api = new LibraryClient(shared.node);
   const { path, text, seconds, starts } = await talk(join(scratch, "talk.mp4"), { topics: TOPICS, voice: "john" });
   const { id } = await api.upload(path);
@@ -89,9 +102,14 @@ test("under 10 % of a talk's words are wrong, and its summary has the topics as 
   const { summary, processorS } = await run(api, id, { kind: "summary" });
   const begun = summary.chapters.slice(1).map((chapter) => chapter.start);
   const found = starts.slice(1).filter((start) => begun.some((time) => Math.abs(time - start) <= TOLERANCE_S));
-  t.diagnostic(`${found.length} of ${starts.length - 1} boundaries at ${starts.slice(1).map(Math.round)} are found, with ${begun.length - found.length} false ones`);
+  t.diagnostic(
+    `${found.length} of ${starts.length - 1} boundaries at ${starts.slice(1).map(Math.round)} are found, with ${begun.length - found.length} false ones`,
+  );
   t.diagnostic(`the summary took ${processorS.toFixed(0)} s of processor time: ${JSON.stringify(summary)}`);
   assert.ok(found.length >= starts.length - 2 && begun.length - found.length <= 1);
   assert.ok([summary, ...summary.chapters].every((part) => part.title && part.summary));
-  assert.ok(summary.chapters.some((chapter) => !/^\S+, \S+, \S+$/.test(chapter.title)), "all titles are keywords, so the model wrote none");
+  assert.ok(
+    summary.chapters.some((chapter) => !/^\S+, \S+, \S+$/.test(chapter.title)),
+    "all titles are keywords, so the model wrote none",
+  );
 });

@@ -27,7 +27,16 @@ async function install() {
 
 async function slideshow(name, photos) {
   const folder = (await run(PYTHON, ["-c", "import skimage.data; print(skimage.data.__path__[0])"])).stdout.trim();
-  const inputs = photos.flatMap((photo) => ["-loop", "1", "-framerate", "5", "-t", `${PHOTO_S}`, "-i", join(folder, photo)]);
+  const inputs = photos.flatMap((photo) => [
+    "-loop",
+    "1",
+    "-framerate",
+    "5",
+    "-t",
+    `${PHOTO_S}`,
+    "-i",
+    join(folder, photo),
+  ]);
   const scaled = photos.map((_, index) => `[${index}]scale=640:360,setsar=1,format=yuv420p[v${index}];`).join("");
   const joined = `${photos.map((_, index) => `[v${index}]`).join("")}concat=n=${photos.length}`;
   const path = join(scratch, name);
@@ -35,25 +44,33 @@ async function slideshow(name, photos) {
   return path;
 }
 
-scenario("ResNet-18 finds the cat in a slideshow at its time, and passes the slideshow without it", {}, async ({ later }) => {
-  await install();
-  const server = later(daemon([PYTHON, join(ROOT, "tests/python/resnet_server.py")]));
-  const [, port] = await until("the classifier", () => /port (\d+)/.exec(server.output));
-  const rules = CATS.map((cat) => `[[media.review.rules]]\nlabel = "LABEL_${cat}"\nmark = 0.1\nblock = 0.25\n`);
-  const node = await StoaNode.start({ dev: true, config: `[media.review]\nserver_url = "http://127.0.0.1:${port}/"\n${rules.join("")}`, env: EAGER });
-  later({ close: () => node.stop() });
+scenario(
+  "ResNet-18 finds the cat in a slideshow at its time, and passes the slideshow without it",
+  {},
+  async ({ later }) => {
+    await install();
+    const server = later(daemon([PYTHON, join(ROOT, "tests/python/resnet_server.py")]));
+    const [, port] = await until("the classifier", () => /port (\d+)/.exec(server.output));
+    const rules = CATS.map((cat) => `[[media.review.rules]]\nlabel = "LABEL_${cat}"\nmark = 0.1\nblock = 0.25\n`);
+    const node = await StoaNode.start({
+      dev: true,
+      config: `[media.review]\nserver_url = "http://127.0.0.1:${port}/"\n${rules.join("")}`,
+      env: EAGER,
+    });
+    later({ close: () => node.stop() });
 
-  const api = new LibraryClient(node);
-  const review = async (name, photos) => {
-    const { id } = await api.upload(await slideshow(name, photos));
-    const [step] = (await api.task({ input: { asset: id }, steps: [{ kind: "review" }] })).steps;
-    console.log(name, JSON.stringify(step.review ?? step.fault));
-    return step.review;
-  };
+    const api = new LibraryClient(node);
+    const review = async (name, photos) => {
+      const { id } = await api.upload(await slideshow(name, photos));
+      const [step] = (await api.task({ input: { asset: id }, steps: [{ kind: "review" }] })).steps;
+      console.log(name, JSON.stringify(step.review ?? step.fault));
+      return step.review;
+    };
 
-  const without = await review("without.mp4", HARMLESS);
-  assert.deepEqual([without.verdict, without.snapshots, without.offending], ["pass", 12, 0]);
+    const without = await review("without.mp4", HARMLESS);
+    assert.deepEqual([without.verdict, without.snapshots, without.offending], ["pass", 12, 0]);
 
-  const { verdict, offending, findings } = await review("with.mp4", HARMLESS.toSpliced(2, 0, "chelsea.png"));
-  assert.deepEqual([verdict, offending, findings[0].at, findings.at(-1).end], ["block", 3, 12, 16]);
-});
+    const { verdict, offending, findings } = await review("with.mp4", HARMLESS.toSpliced(2, 0, "chelsea.png"));
+    assert.deepEqual([verdict, offending, findings[0].at, findings.at(-1).end], ["block", 3, 12, 16]);
+  },
+);

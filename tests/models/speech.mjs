@@ -76,8 +76,25 @@ export async function talk(path, { topics = TALK, voice = "ljspeech" } = {}) {
 
   const padded = files.map((_, index) => `[${index}]apad=pad_dur=${PAUSE_S}[p${index}];`).join("");
   const graph = `${padded}${files.map((_, index) => `[p${index}]`).join("")}concat=n=${files.length}:v=0:a=1`;
-  const picture = ["-f", "lavfi", "-i", `color=gray:s=160x90:r=5:d=${seconds}`, "-preset", "ultrafast", "-g", "10", "-pix_fmt", "yuv420p"];
-  await ffmpeg(...files.flatMap((file) => ["-i", file]), ...(path.endsWith(".wav") ? [] : picture), "-filter_complex", graph, path);
+  const picture = [
+    "-f",
+    "lavfi",
+    "-i",
+    `color=gray:s=160x90:r=5:d=${seconds}`,
+    "-preset",
+    "ultrafast",
+    "-g",
+    "10",
+    "-pix_fmt",
+    "yuv420p",
+  ];
+  await ffmpeg(
+    ...files.flatMap((file) => ["-i", file]),
+    ...(path.endsWith(".wav") ? [] : picture),
+    "-filter_complex",
+    graph,
+    path,
+  );
 
   return { path, seconds, starts, text: paragraphs.join(" ") };
 }

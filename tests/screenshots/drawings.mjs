@@ -1,6 +1,7 @@
 // Drawings that stand in for cameras, slides and a stream in the README's pictures.
 
-const svg = (body) => `<svg xmlns="http://www.w3.org/2000/svg" width="1280" height="720" viewBox="0 0 1600 900" font-family="sans-serif">${body}</svg>`;
+const svg = (body) =>
+  `<svg xmlns="http://www.w3.org/2000/svg" width="1280" height="720" viewBox="0 0 1600 900" font-family="sans-serif">${body}</svg>`;
 
 const SITTERS = [
   { wall: "#d9e6e2", shirt: "#1f6f78", skin: "#e8b894", hair: "#5b3a29", hairLength: 470 },

@@ -57,21 +57,34 @@ scenario("a lesson", shared, async ({ later }) => {
   await addSlides(page, await rendered(SLIDE, "slide"));
   await press(page, "red");
   for (const centre of [340, 860]) {
-    await drag(page, Array.from({ length: 22 }, (_, step) => [centre + (90 + step) * Math.cos(step / 3.1), 510 + 140 * Math.sin(step / 3.1)]));
+    await drag(
+      page,
+      Array.from({ length: 22 }, (_, step) => [
+        centre + (90 + step) * Math.cos(step / 3.1),
+        510 + 140 * Math.sin(step / 3.1),
+      ]),
+    );
   }
   await press(page, "blue");
   await press(page, "arrow");
-  await drag(page, [[1000, 510], [1240, 510]]);
+  await drag(page, [
+    [1000, 510],
+    [1240, 510],
+  ]);
 
   await pupil.press("Raise hand");
   await people[0].reads("raised a hand");
-  await until("the notices to go", () => page.$eval("body", ({ textContent }) => !textContent.includes("raised a hand")));
+  await until("the notices to go", () =>
+    page.$eval("body", ({ textContent }) => !textContent.includes("raised a hand")),
+  );
   await keep(page, "call");
 });
 
 scenario("messages", shared, async ({ later }) => {
-  const as = (user, method, path, body) => ok(shared.node, method, `${path}?as=${user}`, { token: backendToken(), body });
-  const say = (user, conversation, words) => as(user, "POST", `/conversations/${conversation}/messages`, { content: text(words) });
+  const as = (user, method, path, body) =>
+    ok(shared.node, method, `${path}?as=${user}`, { token: backendToken(), body });
+  const say = (user, conversation, words) =>
+    as(user, "POST", `/conversations/${conversation}/messages`, { content: text(words) });
   const users = NAMES.map((name) => name.toLowerCase().replace(" ", "-"));
   for (const [index, user] of users.entries()) {
     await signUp(shared.node, user);
@@ -98,12 +111,22 @@ scenario("messages", shared, async ({ later }) => {
 
 scenario("a stream", shared, async ({ later }) => {
   const stream = "coast";
-  await putCard(shared.node, stream, { title: "The spring tide, live from the lighthouse", description: "High water is at sunset.", chat: true });
+  await putCard(shared.node, stream, {
+    title: "The spring tide, live from the lighthouse",
+    description: "High water is at sunset.",
+    chat: true,
+  });
   const filter = `movie=${await rendered(COAST, "lighthouse")}[coast];[in][coast]overlay`;
-  later(push(rtmp(shared.node, stream), { size: "1280x720", fps: 5, input: "color", more: ["-vf", filter, "-b:v", "3M"] }));
+  later(
+    push(rtmp(shared.node, stream), { size: "1280x720", fps: 5, input: "color", more: ["-vf", filter, "-b:v", "3M"] }),
+  );
 
   const host = await visitor(shared, `/watch/${stream}#token=${await hostToken(stream)}`, later, { size: SMALL });
-  for (const [index, words] of ["What a sky!", "How high will the water get?", "Four metres, says the table."].entries()) {
+  for (const [index, words] of [
+    "What a sky!",
+    "How high will the water get?",
+    "Four metres, says the table.",
+  ].entries()) {
     const { page } = await visitor(shared, `/watch/${stream}`, later);
     await (await page.waitForSelector(".talk-name input")).type(`Viewer ${index + 1}\n`);
     await (await page.waitForSelector(".chat-form textarea")).type(`${words}\n`);

@@ -36,7 +36,23 @@ async function cameraFile() {
   await writeFile(body, BODY);
   const wall = "color=0xC8D0C0:s=640x360:r=10,drawgrid=w=12:h=720:t=5:c=0x909888";
   const layers = "[2]scale=160:192[face];[0][1]overlay[sitting];[sitting][face]overlay=240:40";
-  await ffmpeg("-f", "lavfi", "-i", wall, "-i", body, "-i", FACE, "-filter_complex", layers, "-frames:v", "5", "-pix_fmt", "yuv420p", path);
+  await ffmpeg(
+    "-f",
+    "lavfi",
+    "-i",
+    wall,
+    "-i",
+    body,
+    "-i",
+    FACE,
+    "-filter_complex",
+    layers,
+    "-frames:v",
+    "5",
+    "-pix_fmt",
+    "yuv420p",
+    path,
+  );
   return path;
 }
 
@@ -59,7 +75,17 @@ async function microphoneFile() {
   const [speech, path] = ["speech.wav", "noisy.wav"].map((name) => join(scratch, name));
   await run("espeak-ng", ["-w", speech, "Good morning, everybody"]);
   const mix = "[0]aresample=48000,apad=whole_dur=3[speech];[speech][1]amix=duration=first:normalize=0";
-  await ffmpeg("-i", speech, "-f", "lavfi", "-i", "anoisesrc=c=pink:a=0.15:r=48000:seed=1", "-filter_complex", mix, path);
+  await ffmpeg(
+    "-i",
+    speech,
+    "-f",
+    "lavfi",
+    "-i",
+    "anoisesrc=c=pink:a=0.15:r=48000:seed=1",
+    "-filter_complex",
+    mix,
+    path,
+  );
   return path;
 }
 
@@ -68,7 +94,10 @@ function levels(listener) {
   return listener.run(async () => {
     const [speaker] = window.room.remoteParticipants.values();
     const [publication] = speaker.audioTrackPublications.values();
-    const reader = new MediaStreamTrackProcessor({ track: publication.track.mediaStreamTrack, maxBufferSize: 300 }).readable.getReader();
+    const reader = new MediaStreamTrackProcessor({
+      track: publication.track.mediaStreamTrack,
+      maxBufferSize: 300,
+    }).readable.getReader();
 
     const found = [];
     for (let seconds = 0; seconds < 3; ) {
@@ -89,7 +118,9 @@ function levels(listener) {
 scenario("noise suppression takes the noise out of pauses and leaves the words", shared, async ({ room, later }) => {
   const page = await sender(room, "camera=0", [`--use-file-for-fake-audio-capture=${await microphoneFile()}`], later);
   const listener = later(await shared.chromium.join(shared.node, room, "listener"));
-  const identity = await until("the sender to join", () => page.evaluate(() => window.stoa.room?.localParticipant.identity));
+  const identity = await until("the sender to join", () =>
+    page.evaluate(() => window.stoa.room?.localParticipant.identity),
+  );
   await listener.hears(identity);
   const before = await levels(listener);
 
@@ -101,43 +132,56 @@ scenario("noise suppression takes the noise out of pauses and leaves the words",
   });
 });
 
-extended("background blur loads when it is chosen, and blurs the wall but not the person", shared, async ({ room, later }) => {
-  const page = await sender(room, "mic=0", ["--enable-unsafe-swiftshader", `--use-file-for-fake-video-capture=${await cameraFile()}`], later);
-  const viewer = later(await shared.chromium.join(shared.node, room, "viewer"));
-  const identity = await until("the sender to join", () => page.evaluate(() => window.stoa.room?.localParticipant.identity));
-  await viewer.sees(identity);
-  const before = await until("a sharp wall", async () => {
-    const found = await sharpness(viewer);
-    return found.wall > 5 && found;
-  });
-  const hasModel = () => page.evaluate(() => performance.getEntriesByType("resource").some(({ name }) => name.endsWith(".tflite")));
-  assert.equal(await hasModel(), false);
+extended(
+  "background blur loads when it is chosen, and blurs the wall but not the person",
+  shared,
+  async ({ room, later }) => {
+    const page = await sender(
+      room,
+      "mic=0",
+      ["--enable-unsafe-swiftshader", `--use-file-for-fake-video-capture=${await cameraFile()}`],
+      later,
+    );
+    const viewer = later(await shared.chromium.join(shared.node, room, "viewer"));
+    const identity = await until("the sender to join", () =>
+      page.evaluate(() => window.stoa.room?.localParticipant.identity),
+    );
+    await viewer.sees(identity);
+    const before = await until("a sharp wall", async () => {
+      const found = await sharpness(viewer);
+      return found.wall > 5 && found;
+    });
+    const hasModel = () =>
+      page.evaluate(() => performance.getEntriesByType("resource").some(({ name }) => name.endsWith(".tflite")));
+    assert.equal(await hasModel(), false);
 
-  const isBlurred = async () => {
-    const after = await sharpness(viewer);
-    assert.ok(after.wall < before.wall / 4 && after.eyes > before.eyes * 0.6, JSON.stringify({ before, after }));
-    return true;
-  };
-  await choose(page, "Blur background");
-  await until("a blurred wall behind a sharp face", isBlurred);
-  assert.equal(await hasModel(), true);
+    const isBlurred = async () => {
+      const after = await sharpness(viewer);
+      assert.ok(after.wall < before.wall / 4 && after.eyes > before.eyes * 0.6, JSON.stringify({ before, after }));
+      return true;
+    };
+    await choose(page, "Blur background");
+    await until("a blurred wall behind a sharp face", isBlurred);
+    assert.equal(await hasModel(), true);
 
-  for (const isOn of [false, true]) await page.evaluate((isOn) => window.stoa.room.localParticipant.setCameraEnabled(isOn).then(() => {}), isOn);
-  await viewer.sees(identity);
-  await isBlurred();
+    for (const isOn of [false, true])
+      await page.evaluate((isOn) => window.stoa.room.localParticipant.setCameraEnabled(isOn).then(() => {}), isOn);
+    await viewer.sees(identity);
+    await isBlurred();
 
-  await choose(page, "Blur background");
-  await until("a sharp wall again", async () => (await sharpness(viewer)).wall > before.wall / 2);
+    await choose(page, "Blur background");
+    await until("a sharp wall again", async () => (await sharpness(viewer)).wall > before.wall / 2);
 
-  // The blur ends with the call, so the next one must begin without the camera.
-  await choose(page, "Blur background");
-  await until("a blurred wall again", isBlurred);
-  await page.evaluate(() => window.stoa.room.disconnect());
-  await page.evaluate(() => {
-    window.opened = 0;
-    navigator.mediaDevices.getUserMedia = () => new Promise(() => (window.opened += 1));
-  });
-  await page.locator("body[data-view=ended] button.primary").click();
-  await page.waitForSelector('.call button[aria-label="Invite"]');
-  assert.equal(await page.evaluate(() => window.opened), 0);
-});
+    // The blur ends with the call, so the next one must begin without the camera.
+    await choose(page, "Blur background");
+    await until("a blurred wall again", isBlurred);
+    await page.evaluate(() => window.stoa.room.disconnect());
+    await page.evaluate(() => {
+      window.opened = 0;
+      navigator.mediaDevices.getUserMedia = () => new Promise(() => (window.opened += 1));
+    });
+    await page.locator("body[data-view=ended] button.primary").click();
+    await page.waitForSelector('.call button[aria-label="Invite"]');
+    assert.equal(await page.evaluate(() => window.opened), 0);
+  },
+);

@@ -23,7 +23,12 @@ const ALWAYS_PRESENT = new Set(
 
 const root = new protobuf.Root();
 root.resolvePath = (_, path) => SCHEMA + path;
-root.loadSync(FILES.map((name) => `stoa/im/v1/${name}.proto`), { alternateCommentMode: true }).resolveAll();
+root
+  .loadSync(
+    FILES.map((name) => `stoa/im/v1/${name}.proto`),
+    { alternateCommentMode: true },
+  )
+  .resolveAll();
 const schema = root.lookup("stoa.im.v1");
 
 const fileOf = (type) => /(\w+)\.proto$/.exec(type.filename)[1];
@@ -33,7 +38,9 @@ function commentOf({ comment }, indent = "") {
   if (!comment) return [];
 
   const lines = comment.replaceAll("*/", "* /").split("\n");
-  return (lines.length === 1 ? [`/** ${lines[0]} */`] : ["/**", ...lines.map((line) => ` * ${line}`), " */"]).map((line) => indent + line);
+  return (lines.length === 1 ? [`/** ${lines[0]} */`] : ["/**", ...lines.map((line) => ` * ${line}`), " */"]).map(
+    (line) => indent + line,
+  );
 }
 
 function typeOf(field) {
@@ -49,7 +56,12 @@ function typeOf(field) {
 
 function declarationOf(type) {
   if (type instanceof protobuf.Enum) {
-    return [...commentOf(type), `export type ${type.name} = ${Object.keys(type.values).map((name) => `"${name}"`).join(" | ")};`];
+    return [
+      ...commentOf(type),
+      `export type ${type.name} = ${Object.keys(type.values)
+        .map((name) => `"${name}"`)
+        .join(" | ")};`,
+    ];
   }
   if (type.fieldsArray.length === 0) return [...commentOf(type), `export type ${type.name} = Record<string, never>;`];
 
@@ -80,7 +92,14 @@ function sourceOf(file, types) {
 
   const body = [...types.flatMap(declarationOf), ...(file === "im" ? responses() : [])];
   if (body.some((line) => /\bLong\b.*;$/.test(line))) imports.push('import type { Long } from "../wire.js";');
-  return [`// @generated from ${file}.proto by \`npm run generate\`. Do not edit.`, "", ...imports, "", ...body, ""].join("\n");
+  return [
+    `// @generated from ${file}.proto by \`npm run generate\`. Do not edit.`,
+    "",
+    ...imports,
+    "",
+    ...body,
+    "",
+  ].join("\n");
 }
 
 const used = new Set(ROOTS.map((name) => schema.lookupType(name)));
@@ -91,7 +110,10 @@ for (const type of used) {
 mkdirSync(OUT, { recursive: true });
 for (const file of FILES) {
   const path = `${OUT}${file}.ts`;
-  const source = sourceOf(file, schema.nestedArray.filter((type) => used.has(type) && fileOf(type) === file));
+  const source = sourceOf(
+    file,
+    schema.nestedArray.filter((type) => used.has(type) && fileOf(type) === file),
+  );
 
   if (!process.argv.includes("--check")) {
     writeFileSync(path, source);

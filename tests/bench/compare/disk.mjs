@@ -59,12 +59,18 @@ async function bytesPerMessage(node, load, seconds) {
   if (after.all === before.all) throw new Error("the kernel counted no writes: --data must be a folder on a disk");
 
   const figures = [(after.all - before.all) / count, (after.log - before.log) / count];
-  return { figures, caveat: lateS > LATE_S ? `the node fell ${lateS.toFixed(0)} s behind, and so flushed more often` : "" };
+  return {
+    figures,
+    caveat: lateS > LATE_S ? `the node fell ${lateS.toFixed(0)} s behind, and so flushed more often` : "",
+  };
 }
 
 /** @type {import("../compare.mjs").Part} */
 export const disk = {
-  rows: ({ history }) => [`history of ${messagesEach(history) * CONVERSATIONS}: bytes written per message`, "of these, the log's entries"],
+  rows: ({ history }) => [
+    `history of ${messagesEach(history) * CONVERSATIONS}: bytes written per message`,
+    "of these, the log's entries",
+  ],
 
   async measure({ program }, { folder, history, seconds = SEND_S }) {
     const node = await StoaNode.start({ dev: true, program, config: CONFIG, data: folder });

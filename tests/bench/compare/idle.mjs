@@ -36,10 +36,17 @@ async function idleCost(pid, seconds) {
 /** @type {import("../compare.mjs").Part} */
 export const idle = {
   suitsLiveKit: true,
-  rows: () => ["idle: CPU, % of a core", "idle: wake-ups a second", "idle: resident memory, MB", "idle: of that anonymous, MB"],
+  rows: () => [
+    "idle: CPU, % of a core",
+    "idle: wake-ups a second",
+    "idle: resident memory, MB",
+    "idle: of that anonymous, MB",
+  ],
 
   async measure({ program, isLiveKit }, { folder, seconds = IDLE_S }) {
-    const server = await (isLiveKit ? startLiveKit(program, folder) : StoaNode.start({ dev: true, program, config: CONFIG, data: folder }));
+    const server = await (isLiveKit
+      ? startLiveKit(program, folder)
+      : StoaNode.start({ dev: true, program, config: CONFIG, data: folder }));
     try {
       await measuredTime(SETTLE_MS);
       return { figures: await idleCost(server.pid, seconds) };

@@ -32,27 +32,40 @@ async function report({ loadgen, folder }, command, flags) {
   child.once("exit", () => process.off("exit", kill));
 
   const [printed, [code, signal]] = await Promise.all([readText(child.stdout), once(child, "close")]);
-  if (code !== 0) throw new Error(`${command} ended with ${code ?? signal}: ${/^error: (.*)/ms.exec(printed)?.[1] ?? printed}`);
+  if (code !== 0)
+    throw new Error(`${command} ended with ${code ?? signal}: ${/^error: (.*)/ms.exec(printed)?.[1] ?? printed}`);
   return JSON.parse(readFileSync(file, "utf8"));
 }
 
 /** @type {(side: Side, setup: Setup, load: string, flags: string[]) => Promise<Measurement>} */
 async function forward({ program, isLiveKit }, setup, load, flags) {
   // `--stoa` is required even where no node is started.
-  const server = [`--stoa=${program}`, ...(isLiveKit ? [`--livekit=${program}`, "--servers=livekit"] : ["--servers=stoa"])];
+  const server = [
+    `--stoa=${program}`,
+    ...(isLiveKit ? [`--livekit=${program}`, "--servers=livekit"] : ["--servers=stoa"]),
+  ];
   const duration = `--duration=${setup.seconds ?? FORWARDING_S}`;
-  const [{ outcome }] = await report(setup, "bench-peers", [...server, `--loads=${load}`, "--runs=1", "--", duration, ...flags]);
+  const [{ outcome }] = await report(setup, "bench-peers", [
+    ...server,
+    `--loads=${load}`,
+    "--runs=1",
+    "--",
+    duration,
+    ...flags,
+  ]);
 
   const { people, received, lostPercent, pictures, serverUsEach, measuredS, trusted } = outcome;
   const overload = trusted ? "" : ", and the generator was overloaded";
-  if (received.media === 0) throw new Error(`no media arrived for ${people.here} of ${people.expected} participants${overload}`);
+  if (received.media === 0)
+    throw new Error(`no media arrived for ${people.here} of ${people.expected} participants${overload}`);
 
   const perSecond = received.media / measuredS;
   const cost = `${serverUsEach.toFixed(2)} µs per packet, ${perSecond.toFixed(0)} packets a second`;
   const unsound = (/** @type {string} */ reason) => new Error(`${reason}${overload} (${cost})`);
   if (people.here < people.expected) throw unsound(`only ${people.here} of ${people.expected} participants stayed`);
   if (lostPercent > 0) throw unsound(`${lostPercent.toPrecision(2)} % of the packets were lost`);
-  if (pictures.frozenPercent >= FROZEN_PERCENT_MAX) throw unsound(`video was frozen ${pictures.frozenPercent.toFixed(0)} % of the time`);
+  if (pictures.frozenPercent >= FROZEN_PERCENT_MAX)
+    throw unsound(`video was frozen ${pictures.frozenPercent.toFixed(0)} % of the time`);
 
   return { figures: [serverUsEach, perSecond], caveat: trusted ? "" : "the generator was overloaded" };
 }
@@ -82,7 +95,8 @@ export const calls = {
 /** @type {Part} */
 export const chat = {
   needsLoadgen: true,
-  rows: ({ writers }) => ["CPU per message, µs", "durable messages a second"].map((row) => `three nodes, ${writers} writers: ${row}`),
+  rows: ({ writers }) =>
+    ["CPU per message, µs", "durable messages a second"].map((row) => `three nodes, ${writers} writers: ${row}`),
 
   async measure({ program }, setup) {
     const size = ["--nodes=3", `--writers=${setup.writers}`, `--seconds=${setup.seconds ?? CHAT_S}`];

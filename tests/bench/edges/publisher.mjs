@@ -26,7 +26,8 @@ function amf(value) {
   const text = (string) => [0, string.length, ...Buffer.from(string)];
   if (value === null) return [0x05];
   if (typeof value === "string") return [0x02, ...text(value)];
-  if (typeof value === "object") return [0x03, ...Object.entries(value).flatMap(([key, field]) => [...text(key), ...amf(field)]), 0, 0, 0x09];
+  if (typeof value === "object")
+    return [0x03, ...Object.entries(value).flatMap(([key, field]) => [...text(key), ...amf(field)]), 0, 0, 0x09];
 
   const number = Buffer.alloc(8);
   number.writeDoubleBE(value);
@@ -76,7 +77,8 @@ export class Publisher {
     let sent = 0;
     const sendDue = () => {
       const due = Math.round((performance.now() - startedAt) / frameMs);
-      for (; sent <= due; sent += 1) this.#send(VIDEO, STREAM_ID, frames[sent % frames.length], Math.round(sent * frameMs));
+      for (; sent <= due; sent += 1)
+        this.#send(VIDEO, STREAM_ID, frames[sent % frames.length], Math.round(sent * frameMs));
     };
 
     sendDue();
@@ -102,10 +104,18 @@ export class Publisher {
   /** @param {(bytes: Buffer) => boolean} isComplete */
   async #receive(isComplete) {
     let bytes = Buffer.alloc(0);
-    for await (const [piece] of on(this.#socket, "data", { close: ["close"], signal: AbortSignal.timeout(ANSWER_WITHIN_MS) })) {
+    for await (const [piece] of on(this.#socket, "data", {
+      close: ["close"],
+      signal: AbortSignal.timeout(ANSWER_WITHIN_MS),
+    })) {
       bytes = Buffer.concat([bytes, piece]);
       if (isComplete(bytes)) return bytes;
     }
-    throw new Error(`the node closed a publisher's connection: ${bytes.toString("latin1").replaceAll(/[^ -~]+/g, " ").slice(-120)}`);
+    throw new Error(
+      `the node closed a publisher's connection: ${bytes
+        .toString("latin1")
+        .replaceAll(/[^ -~]+/g, " ")
+        .slice(-120)}`,
+    );
   }
 }

@@ -21,7 +21,9 @@ export const newWord = (length = 9) => several(length, () => LETTERS[between(0, 
 
 /** The most frequent first; those are shorter. */
 export const LATIN = Array.from({ length: WORDS }, (_, rank) => newWord(rank < 100 ? between(3, 6) : between(5, 10)));
-export const CHINESE = several(WORDS, () => several(2, () => String.fromCodePoint(FIRST_IDEOGRAPH + zipf(IDEOGRAPHS))).join(""));
+export const CHINESE = several(WORDS, () =>
+  several(2, () => String.fromCodePoint(FIRST_IDEOGRAPH + zipf(IDEOGRAPHS))).join(""),
+);
 
 /** About 70 bytes on average. */
 export function sentence() {

@@ -17,7 +17,10 @@ export async function prepare() {
 
   const server = createServer(({ url }, response) => {
     if (url === "/adapter.mjs") response.writeHead(200, { "content-type": "text/javascript" }).end(script);
-    else response.writeHead(200, { "content-type": "text/html" }).end('<script type="module" src="/adapter.mjs"></script>');
+    else
+      response
+        .writeHead(200, { "content-type": "text/html" })
+        .end('<script type="module" src="/adapter.mjs"></script>');
   });
   server.on("connection", (connection) => connection.unref());
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
@@ -39,7 +42,8 @@ export async function start({ folder, token, log }) {
 
   return {
     // As text, because Puppeteer passes large objects slowly.
-    request: async (command) => JSON.parse(await page.evaluate(async (one) => JSON.stringify(await window.commands.run(one)), command)),
+    request: async (command) =>
+      JSON.parse(await page.evaluate(async (one) => JSON.stringify(await window.commands.run(one)), command)),
 
     async kill() {
       // The whole process group, so that the process that writes IndexedDB gets no chance either.

@@ -43,7 +43,12 @@ scenario("a burst of rooms is shared among the workers of all nodes, each job on
   await Promise.all(names.map((name, index) => dispatch(nodes[index % nodes.length], name)));
   const assignments = () => workers.flatMap((worker) => worker.all("assignment"));
   await until("an assignment for each room", () => assignments().length >= ROOMS);
-  assert.deepEqual(assignments().map(({ job }) => job.room.name).sort(), names.sort());
+  assert.deepEqual(
+    assignments()
+      .map(({ job }) => job.room.name)
+      .sort(),
+    names.sort(),
+  );
   const shares = workers.map((worker) => worker.all("assignment").length);
   assert.ok(shares[0] > shares[3] && shares[3] > 0, `the workers got ${shares}`);
 });

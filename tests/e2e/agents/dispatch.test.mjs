@@ -33,31 +33,35 @@ function tokenWithAgents(room, identity, agents) {
   return access.toJwt();
 }
 
-scenario("the dispatch API creates, lists and deletes, and webhooks tell of the job", shared, async ({ room, later }) => {
-  const { node, webhooks } = shared;
-  const worker = later(await Worker.register(node, { agentName: room }));
-  const { id } = await dispatches().createDispatch(room, room, { metadata: "call 555" });
-  const { job, token: bearer } = await worker.assignment(room);
-  assert.deepEqual([job.dispatchId, job.metadata], [id, "call 555"]);
-  const { me } = later(await enter(node, bearer));
-  assert.equal(me.attributes["lk.agent_name"], room);
+scenario(
+  "the dispatch API creates, lists and deletes, and webhooks tell of the job",
+  shared,
+  async ({ room, later }) => {
+    const { node, webhooks } = shared;
+    const worker = later(await Worker.register(node, { agentName: room }));
+    const { id } = await dispatches().createDispatch(room, room, { metadata: "call 555" });
+    const { job, token: bearer } = await worker.assignment(room);
+    assert.deepEqual([job.dispatchId, job.metadata], [id, "call 555"]);
+    const { me } = later(await enter(node, bearer));
+    assert.equal(me.attributes["lk.agent_name"], room);
 
-  const [{ state }] = (await dispatches().getDispatch(id, room)).state.jobs;
-  assert.deepEqual([state.status, state.workerId], [JobStatus.JS_RUNNING, worker.id]);
+    const [{ state }] = (await dispatches().getDispatch(id, room)).state.jobs;
+    assert.deepEqual([state.status, state.workerId], [JobStatus.JS_RUNNING, worker.id]);
 
-  await dispatches().deleteDispatch(id, room);
-  assert.equal((await worker.told("termination")).jobId, job.id);
-  await until("the agent that stays to be removed", async () => (await identities(room)).length === 0);
-  await assert.rejects(dispatches().deleteDispatch(id, room), { code: "not_found" });
-  assert.match((await Signal.open(node, bearer)).body, /the job of this agent is over/);
-  later(await enter(node, await tokenWithAgents(room, "ada", [{ agentName: room }])));
-  assert.ok(!(await agentNames(room)).includes(room), "a token brought the agent back");
+    await dispatches().deleteDispatch(id, room);
+    assert.equal((await worker.told("termination")).jobId, job.id);
+    await until("the agent that stays to be removed", async () => (await identities(room)).length === 0);
+    await assert.rejects(dispatches().deleteDispatch(id, room), { code: "not_found" });
+    assert.match((await Signal.open(node, bearer)).body, /the job of this agent is over/);
+    later(await enter(node, await tokenWithAgents(room, "ada", [{ agentName: room }])));
+    assert.ok(!(await agentNames(room)).includes(room), "a token brought the agent back");
 
-  const ended = await until("the webhook", () => webhooks.of("agent_job_ended", room)[0]);
-  const [started] = webhooks.of("agent_job_started", room);
-  assert.deepEqual([started.job.id, started.job.state.participantIdentity], [job.id, me.identity]);
-  assert.deepEqual([ended.job.id, ended.job.state.status], [job.id, JobStatus.JS_SUCCESS]);
-});
+    const ended = await until("the webhook", () => webhooks.of("agent_job_ended", room)[0]);
+    const [started] = webhooks.of("agent_job_started", room);
+    assert.deepEqual([started.job.id, started.job.state.participantIdentity], [job.id, me.identity]);
+    assert.deepEqual([ended.job.id, ended.job.state.status], [job.id, JobStatus.JS_SUCCESS]);
+  },
+);
 
 scenario("participant and publisher workers get a job for each person", shared, async ({ room, later }) => {
   const { node, chromium } = shared;

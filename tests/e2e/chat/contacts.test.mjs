@@ -24,7 +24,11 @@ scenario("the examples of the manual's pages on calls and reports run", shared, 
   // They make their tokens with `stoa token --dev`.
   const node = await StoaNode.start({ dev: true });
   later({ close: () => node.stop() });
-  const run = (page) => shell(`curl() { command curl --fail-with-body --silent "$@" && echo; }\n${codeBlocks(`docs/chat/${page}`, "sh")[0]}`, node);
+  const run = (page) =>
+    shell(
+      `curl() { command curl --fail-with-body --silent "$@" && echo; }\n${codeBlocks(`docs/chat/${page}`, "sh")[0]}`,
+      node,
+    );
 
   assert.match(await run("calls.md"), /CHAT_CALL_STATE_ANSWERED/);
   assert.match(await run("reports.md"), /"text":"Buy now"/);
@@ -35,7 +39,10 @@ scenario("a call whose node dies is missed all the same", shared, async ({ later
   const [first, second] = shared.cluster.all;
   await enroll(first, [teacher, pupil]);
   const phone = later(await Chatter.connect(second, pupil, { device: "phone" }));
-  await ok(first, "POST", `/conversations/${privately(teacher, pupil)}/call`, { token: chatToken({ sub: teacher }), body: {} });
+  await ok(first, "POST", `/conversations/${privately(teacher, pupil)}/call`, {
+    token: chatToken({ sub: teacher }),
+    body: {},
+  });
   await hears(phone, "it ring", (call) => call?.ringing);
 
   await first.end("SIGKILL");

@@ -20,8 +20,12 @@ const OUT = join(ROOT, "tests/out");
 let classes = 0;
 
 const as = (user, method, path, body) => ok(shared.node, method, `${path}?as=${user}`, { token: backendToken(), body });
-const say = (user, conversation, words) => as(user, "POST", `/conversations/${conversation}/messages`, { content: text(words) });
-const focused = (person, selector) => until(`the focus on ${selector}`, () => person.page.evaluate((selector) => document.activeElement.matches(selector), selector));
+const say = (user, conversation, words) =>
+  as(user, "POST", `/conversations/${conversation}/messages`, { content: text(words) });
+const focused = (person, selector) =>
+  until(`the focus on ${selector}`, () =>
+    person.page.evaluate((selector) => document.activeElement.matches(selector), selector),
+  );
 
 /** The accounts of a teacher and a pupil, and their conversation. */
 async function accounts() {
@@ -41,7 +45,10 @@ async function inspect(person, name) {
   mkdirSync(OUT, { recursive: true });
   await person.page.screenshot({ path: join(OUT, `messages-${name}.png`) });
   await assertAccessible(person.page);
-  assert.ok(await person.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is too wide`);
+  assert.ok(
+    await person.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
+    `${name} is too wide`,
+  );
   person.assertSound();
 }
 
@@ -54,133 +61,164 @@ async function enterCall(person, label, selector) {
   return new Person(`${person.name} in the call`, await target.page());
 }
 
-scenario("by keyboard, somebody is found by name and sent an emoji; a group is made in one step and joined by its link", shared, async ({ later }) => {
-  const { teacher, pupil } = await accounts();
-  await as(pupil, "PATCH", "/profile", { name: "First Row" });
-  const desk = await visit(teacher, later);
-  await focused(desk, ".desk-head .primary");
-  await desk.key("Enter");
-  await focused(desk, "dialog input");
-  await desk.page.keyboard.type("row");
-  await desk.reads("First Row", "dialog");
-  await inspect(desk, "new");
-  await desk.key("Enter");
-  await focused(desk, ".compose textarea");
+scenario(
+  "by keyboard, somebody is found by name and sent an emoji; a group is made in one step and joined by its link",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil } = await accounts();
+    await as(pupil, "PATCH", "/profile", { name: "First Row" });
+    const desk = await visit(teacher, later);
+    await focused(desk, ".desk-head .primary");
+    await desk.key("Enter");
+    await focused(desk, "dialog input");
+    await desk.page.keyboard.type("row");
+    await desk.reads("First Row", "dialog");
+    await inspect(desk, "new");
+    await desk.key("Enter");
+    await focused(desk, ".compose textarea");
 
-  await desk.page.keyboard.type("Welcome ");
-  await desk.key("Tab");
-  await desk.key("Enter");
-  await focused(desk, "dialog input");
-  await inspect(desk, "emoji");
-  await desk.page.keyboard.type("waving hand\n");
-  await until("the emoji to be written", () => desk.page.$eval(".compose textarea", (field) => field.value === "Welcome 👋"));
-  await desk.key("Enter");
-  await desk.page.waitForSelector("[data-tick=sent]");
+    await desk.page.keyboard.type("Welcome ");
+    await desk.key("Tab");
+    await desk.key("Enter");
+    await focused(desk, "dialog input");
+    await inspect(desk, "emoji");
+    await desk.page.keyboard.type("waving hand\n");
+    await until("the emoji to be written", () =>
+      desk.page.$eval(".compose textarea", (field) => field.value === "Welcome 👋"),
+    );
+    await desk.key("Enter");
+    await desk.page.waitForSelector("[data-tick=sent]");
 
-  await desk.makeGroup("Class 4b");
-  await desk.press("Members", ".thread-head");
-  await desk.reads("First Row", "ul[aria-label=Members]");
-  await inspect(desk, "group");
-  await desk.press("Invite by link");
-  const link = await until("the link", () => desk.page.$eval("dialog input", (field) => field.value));
+    await desk.makeGroup("Class 4b");
+    await desk.press("Members", ".thread-head");
+    await desk.reads("First Row", "ul[aria-label=Members]");
+    await inspect(desk, "group");
+    await desk.press("Invite by link");
+    const link = await until("the link", () => desk.page.$eval("dialog input", (field) => field.value));
 
-  await signUp(shared.node, "parent");
-  const phone = await visit("parent", later, PHONE, link.slice(shared.node.http.length));
-  await phone.reads("2 members", "dialog");
-  await inspect(phone, "invitation");
-  await phone.press("Join", "dialog");
-  await phone.hears("You joined");
-  await desk.hears("parent joined");
-});
+    await signUp(shared.node, "parent");
+    const phone = await visit("parent", later, PHONE, link.slice(shared.node.http.length));
+    await phone.reads("2 members", "dialog");
+    await inspect(phone, "invitation");
+    await phone.press("Join", "dialog");
+    await phone.hears("You joined");
+    await desk.hears("parent joined");
+  },
+);
 
-extended("a conversation opens at its unread line, and a message gets any reaction and is reported", shared, async ({ later }) => {
-  const { teacher, pupil, chat } = await accounts();
-  await say(pupil, chat, "What is the homework?");
-  for (let page = 1; page <= 60; page += 1) await say(teacher, chat, `Read page ${page}.`);
-  const phone = await visit(pupil, later, PHONE);
-  await phone.openChat(teacher);
-  const isInSight = (selector) => phone.page.$eval(selector, (row) => document.elementFromPoint(195, row.getBoundingClientRect().top + 8)?.closest("li") === row);
-  await until("the unread line to be in sight", () => isInSight(".unread-line"));
-  assert.equal(await phone.text(".unread-line"), "60 unread messages");
-  const below = await until("the count on the button", async () => Number(await phone.text(".to-end")));
-  await say(teacher, chat, "Buy my book.");
-  await until("the count to grow", async () => Number(await phone.text(".to-end")) === below + 1);
-  assert.ok(await isInSight(".unread-line"), "a new message moves nothing");
-  assert.equal((await as(pupil, "GET", `/conversations/${chat}`)).unread, "61");
-  await inspect(phone, "unread");
+extended(
+  "a conversation opens at its unread line, and a message gets any reaction and is reported",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil, chat } = await accounts();
+    await say(pupil, chat, "What is the homework?");
+    for (let page = 1; page <= 60; page += 1) await say(teacher, chat, `Read page ${page}.`);
+    const phone = await visit(pupil, later, PHONE);
+    await phone.openChat(teacher);
+    const isInSight = (selector) =>
+      phone.page.$eval(
+        selector,
+        (row) => document.elementFromPoint(195, row.getBoundingClientRect().top + 8)?.closest("li") === row,
+      );
+    await until("the unread line to be in sight", () => isInSight(".unread-line"));
+    assert.equal(await phone.text(".unread-line"), "60 unread messages");
+    const below = await until("the count on the button", async () => Number(await phone.text(".to-end")));
+    await say(teacher, chat, "Buy my book.");
+    await until("the count to grow", async () => Number(await phone.text(".to-end")) === below + 1);
+    assert.ok(await isInSight(".unread-line"), "a new message moves nothing");
+    assert.equal((await as(pupil, "GET", `/conversations/${chat}`)).unread, "61");
+    await inspect(phone, "unread");
 
-  await phone.press("Go to the latest message");
-  await until("all to be read", async () => (await as(pupil, "GET", `/conversations/${chat}`)).unread === undefined);
-  await phone.page.focus("[data-seq='62'] .said-more");
-  await phone.key("Enter");
-  await focused(phone, ".choices button");
-  await inspect(phone, "actions");
-  await phone.press("More reactions");
-  await phone.type("Find emoji", "owl");
-  await phone.reads("🦉", ".reactions");
+    await phone.press("Go to the latest message");
+    await until("all to be read", async () => (await as(pupil, "GET", `/conversations/${chat}`)).unread === undefined);
+    await phone.page.focus("[data-seq='62'] .said-more");
+    await phone.key("Enter");
+    await focused(phone, ".choices button");
+    await inspect(phone, "actions");
+    await phone.press("More reactions");
+    await phone.type("Find emoji", "owl");
+    await phone.reads("🦉", ".reactions");
 
-  await phone.tap("[data-seq='62'] .said-more");
-  await phone.press("Report", ".choices");
-  await phone.tap("dialog [value=REPORT_REASON_SPAM]");
-  await inspect(phone, "report");
-  await phone.press("Send report");
-  await phone.reads("Thank you", "dialog");
+    await phone.tap("[data-seq='62'] .said-more");
+    await phone.press("Report", ".choices");
+    await phone.tap("dialog [value=REPORT_REASON_SPAM]");
+    await inspect(phone, "report");
+    await phone.press("Send report");
+    await phone.reads("Thank you", "dialog");
 
-  const moderator = await Person.at(shared, "/healthz", "moderator", later, DESKTOP);
-  await moderator.page.evaluate((token) => sessionStorage.setItem("stoa.console", token), chatToken({ im: undefined, imAdmin: true, nodeAdmin: true }));
-  await moderator.page.goto(`${shared.node.http}/console#reports`);
-  await moderator.reads("Buy my book.", "table[aria-label=Reports]");
-  await inspect(moderator, "queue");
-  await moderator.pressSurely("Delete message", "table[aria-label=Reports]");
-  await moderator.reads("No reports are waiting.");
-  await until("the message to go", async () => !(await phone.text(".said-log")).includes("Buy my book."));
-});
+    const moderator = await Person.at(shared, "/healthz", "moderator", later, DESKTOP);
+    await moderator.page.evaluate(
+      (token) => sessionStorage.setItem("stoa.console", token),
+      chatToken({ im: undefined, imAdmin: true, nodeAdmin: true }),
+    );
+    await moderator.page.goto(`${shared.node.http}/console#reports`);
+    await moderator.reads("Buy my book.", "table[aria-label=Reports]");
+    await inspect(moderator, "queue");
+    await moderator.pressSurely("Delete message", "table[aria-label=Reports]");
+    await moderator.reads("No reports are waiting.");
+    await until("the message to go", async () => !(await phone.text(".said-log")).includes("Buy my book."));
+  },
+);
 
-scenario("the page opens without its node, sends what was written then, and logging out erases the store", shared, async ({ later }) => {
-  const { teacher, pupil, chat } = await accounts();
-  await say(pupil, chat, "Is there homework?");
-  const desk = await visit(teacher, later);
-  await desk.openChat(pupil);
-  await desk.hears("Is there homework?");
-  await until("the page's files to be kept", () => desk.page.evaluate(async () => Boolean(await caches.match("/", { ignoreVary: true }))));
-
-  await shared.node.end("SIGKILL");
-  try {
-    await desk.page.setCacheEnabled(false);
-    await desk.page.reload();
+scenario(
+  "the page opens without its node, sends what was written then, and logging out erases the store",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil, chat } = await accounts();
+    await say(pupil, chat, "Is there homework?");
+    const desk = await visit(teacher, later);
+    await desk.openChat(pupil);
     await desk.hears("Is there homework?");
-    await desk.say("Page 12");
-    await desk.hears("Page 12");
+    await until("the page's files to be kept", () =>
+      desk.page.evaluate(async () => Boolean(await caches.match("/", { ignoreVary: true }))),
+    );
+
+    await shared.node.end("SIGKILL");
+    try {
+      await desk.page.setCacheEnabled(false);
+      await desk.page.reload();
+      await desk.hears("Is there homework?");
+      await desk.say("Page 12");
+      await desk.hears("Page 12");
+      await desk.page.reload();
+      await desk.hears("Page 12");
+
+      await desk.page.type("input[type=search]", "homework\n");
+      await desk.reads("Is there homework?", ".search-pane");
+
+      const question = new Promise((done) =>
+        desk.page.once("dialog", (dialog) => dialog.dismiss().then(() => done(dialog.message()))),
+      );
+      await desk.press("Log out");
+      assert.equal(await question, "Log out and erase 1 unsent message?");
+    } finally {
+      await shared.node.spawn();
+    }
+
     await desk.page.reload();
-    await desk.hears("Page 12");
+    await until("the message to be sent", () => desk.page.$("[data-tick=sent]"));
+    const { messages } = await as(pupil, "GET", `/conversations/${chat}/messages`);
+    assert.deepEqual(messages.map(({ content }) => content.text.text).sort(), ["Is there homework?", "Page 12"]);
 
-    await desk.page.type("input[type=search]", "homework\n");
-    await desk.reads("Is there homework?", ".search-pane");
-
-    const question = new Promise((done) => desk.page.once("dialog", (dialog) => dialog.dismiss().then(() => done(dialog.message()))));
+    const stores = () =>
+      desk.page.evaluate(
+        async () => (await indexedDB.databases()).filter(({ name }) => name.startsWith("stoa.im")).length,
+      );
+    assert.equal(await stores(), 1);
     await desk.press("Log out");
-    assert.equal(await question, "Log out and erase 1 unsent message?");
-  } finally {
-    await shared.node.spawn();
-  }
-
-  await desk.page.reload();
-  await until("the message to be sent", () => desk.page.$("[data-tick=sent]"));
-  const { messages } = await as(pupil, "GET", `/conversations/${chat}/messages`);
-  assert.deepEqual(messages.map(({ content }) => content.text.text).sort(), ["Is there homework?", "Page 12"]);
-
-  const stores = () => desk.page.evaluate(async () => (await indexedDB.databases()).filter(({ name }) => name.startsWith("stoa.im")).length);
-  assert.equal(await stores(), 1);
-  await desk.press("Log out");
-  await desk.reads("Your messages");
-  await until("the store to be erased", async () => (await stores()) === 0);
-  desk.assertSound();
-});
+    await desk.reads("Your messages");
+    await until("the store to be erased", async () => (await stores()) === 0);
+    desk.assertSound();
+  },
+);
 
 extended("replies stay in their thread, which has an unread count of its own", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
   await say(teacher, chat, "Questions on page 12?");
-  await as(pupil, "POST", `/conversations/${chat}/messages`, { content: text("What is a gerund?"), options: { thread: 1 } });
+  await as(pupil, "POST", `/conversations/${chat}/messages`, {
+    content: text("What is a gerund?"),
+    options: { thread: 1 },
+  });
   const desk = await visit(teacher, later);
   await desk.reads("↳1", ".talk");
 
@@ -205,64 +243,80 @@ extended("replies stay in their thread, which has an unread count of its own", s
   assert.equal(await written(), "For example");
 });
 
-extended("a tab follows when another one removes the login, without word from the server", shared, async ({ later }) => {
-  const desk = await visit((await accounts()).teacher, later);
-  const other = await desk.page.browserContext().newPage();
-  await other.goto(new URL("/healthz", desk.page.url()).href);
-  await other.evaluate(() => localStorage.removeItem("stoa.login"));
-  await other.close();
-  await desk.reads("Your login has ended.");
-});
+extended(
+  "a tab follows when another one removes the login, without word from the server",
+  shared,
+  async ({ later }) => {
+    const desk = await visit((await accounts()).teacher, later);
+    const other = await desk.page.browserContext().newPage();
+    await other.goto(new URL("/healthz", desk.page.url()).href);
+    await other.evaluate(() => localStorage.removeItem("stoa.login"));
+    await other.close();
+    await desk.reads("Your login has ended.");
+  },
+);
 
-extended("a login that the server ends is explained, with the count of the unsent messages", shared, async ({ later }) => {
-  const { teacher, pupil, chat } = await accounts();
-  await say(pupil, chat, "Is there homework?");
-  await as(pupil, "PUT", `/blocks/${teacher}`, {});
-  const desk = await visit(teacher, later);
-  await desk.openChat(pupil);
-  await desk.say("Page 12");
-  await desk.page.waitForSelector("[data-tick=failed]");
+extended(
+  "a login that the server ends is explained, with the count of the unsent messages",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil, chat } = await accounts();
+    await say(pupil, chat, "Is there homework?");
+    await as(pupil, "PUT", `/blocks/${teacher}`, {});
+    const desk = await visit(teacher, later);
+    await desk.openChat(pupil);
+    await desk.say("Page 12");
+    await desk.page.waitForSelector("[data-tick=failed]");
 
-  const token = await desk.page.evaluate(() => JSON.parse(localStorage.getItem("stoa.login")).accessToken);
-  await ok(shared.node, "DELETE", "/sessions/current", { token });
-  await desk.reads("Your login has ended.");
-  await desk.reads("1 unsent message was erased.");
-});
+    const token = await desk.page.evaluate(() => JSON.parse(localStorage.getItem("stoa.login")).accessToken);
+    await ok(shared.node, "DELETE", "/sessions/current", { token });
+    await desk.reads("Your login has ended.");
+    await desk.reads("1 unsent message was erased.");
+  },
+);
 
-scenario("a call rings on two devices, is declined, then answered on one, and ends when both have left", shared, async ({ later }) => {
-  const { teacher, pupil, chat } = await accounts();
-  const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);
-  const phone = await visit(pupil, later, PHONE);
-  const waiting = await enterCall(desk, "Call", ".thread-head");
-  await phone.reads("Incoming call", ".ringing");
-  await inspect(phone, "ringing");
+scenario(
+  "a call rings on two devices, is declined, then answered on one, and ends when both have left",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil, chat } = await accounts();
+    const desk = await visit(teacher, later, DESKTOP, `/#messages/${chat}`);
+    const phone = await visit(pupil, later, PHONE);
+    const waiting = await enterCall(desk, "Call", ".thread-head");
+    await phone.reads("Incoming call", ".ringing");
+    await inspect(phone, "ringing");
 
-  // A device that comes later rings too.
-  const laptop = await visit(pupil, later);
-  await laptop.press("Decline", ".ringing");
-  await until("the phone to be silent", async () => (await phone.page.$(".ringing")) === null);
-  await until("the caller's tab to close", () => waiting.page.isClosed());
-  await desk.hears("Declined call");
+    // A device that comes later rings too.
+    const laptop = await visit(pupil, later);
+    await laptop.press("Decline", ".ringing");
+    await until("the phone to be silent", async () => (await phone.page.$(".ringing")) === null);
+    await until("the caller's tab to close", () => waiting.page.isClosed());
+    await desk.hears("Declined call");
 
-  const caller = await enterCall(desk, "Call", ".thread-head");
-  await laptop.page.waitForSelector(".ringing");
-  const callee = await enterCall(phone, "Answer", ".ringing");
-  await until("the laptop to be silent", async () => (await laptop.page.$(".ringing")) === null);
-  for (const { page } of [caller, callee]) {
-    await until("the other one to be heard", () => page.evaluate(() => [...window.stoa.room.remoteParticipants.values()].some((other) => other.isMicrophoneEnabled)));
-  }
-  await phone.reads("Join", ".call-card:not([data-outcome])");
+    const caller = await enterCall(desk, "Call", ".thread-head");
+    await laptop.page.waitForSelector(".ringing");
+    const callee = await enterCall(phone, "Answer", ".ringing");
+    await until("the laptop to be silent", async () => (await laptop.page.$(".ringing")) === null);
+    for (const { page } of [caller, callee]) {
+      await until("the other one to be heard", () =>
+        page.evaluate(() =>
+          [...window.stoa.room.remoteParticipants.values()].some((other) => other.isMicrophoneEnabled),
+        ),
+      );
+    }
+    await phone.reads("Join", ".call-card:not([data-outcome])");
 
-  await caller.reads(pupil, ".call-header h1");
-  assert.equal(await caller.page.$("[aria-label=Invite]"), null);
+    await caller.reads(pupil, ".call-header h1");
+    assert.equal(await caller.page.$("[aria-label=Invite]"), null);
 
-  for (const { page } of [caller, callee]) {
-    await page.evaluate(() => window.stoa.room.disconnect());
-    await page.close();
-  }
-  await desk.reads("Call · ", ".call-card[data-outcome=ended]");
-  await inspect(desk, "calls");
-});
+    for (const { page } of [caller, callee]) {
+      await page.evaluate(() => window.stoa.room.disconnect());
+      await page.close();
+    }
+    await desk.reads("Call · ", ".call-card[data-outcome=ended]");
+    await inspect(desk, "calls");
+  },
+);
 
 extended("a conversation is marked as unread and archived, on all devices", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();
@@ -290,38 +344,47 @@ extended("a conversation is marked as unread and archived, on all devices", shar
   await inspect(desk, "people");
 });
 
-extended("the account's page sets picture, privacy and password, logs a device out, and deletes the account", shared, async ({ later }) => {
-  const { teacher, pupil } = await accounts();
-  await as(teacher, "PATCH", "/profile", { name: "Head Teacher" });
-  const found = async () => (await ok(shared.node, "GET", "/people?words=head", { token: chatToken({ sub: pupil }) })).people;
-  const devices = async () => (await as(teacher, "GET", "/devices")).devices.length;
-  const phone = await visit(teacher, later, PHONE);
-  await phone.press("Me", ".tabs");
-  await until("the name in its field", () => phone.page.$eval("input[name=name]", (field) => field.value === "Head Teacher"));
+extended(
+  "the account's page sets picture, privacy and password, logs a device out, and deletes the account",
+  shared,
+  async ({ later }) => {
+    const { teacher, pupil } = await accounts();
+    await as(teacher, "PATCH", "/profile", { name: "Head Teacher" });
+    const found = async () =>
+      (await ok(shared.node, "GET", "/people?words=head", { token: chatToken({ sub: pupil }) })).people;
+    const devices = async () => (await as(teacher, "GET", "/devices")).devices.length;
+    const phone = await visit(teacher, later, PHONE);
+    await phone.press("Me", ".tabs");
+    await until("the name in its field", () =>
+      phone.page.$eval("input[name=name]", (field) => field.value === "Head Teacher"),
+    );
 
-  await (await phone.page.$(".own-picture input")).uploadFile(join(ROOT, "docs/images/call.png"));
-  await until("the picture", () => phone.page.$eval(".own-picture img", (image) => image.naturalWidth > 0));
-  assert.match((await found())[0].avatar, /^\/v1\/files\//);
-  await (await phone.page.waitForSelector("select[name=findable]")).select("no");
-  await until("strangers not to find the teacher", async () => (await found()) === undefined);
-  await inspect(phone, "account");
+    await (await phone.page.$(".own-picture input")).uploadFile(join(ROOT, "docs/images/call.png"));
+    await until("the picture", () => phone.page.$eval(".own-picture img", (image) => image.naturalWidth > 0));
+    assert.match((await found())[0].avatar, /^\/v1\/files\//);
+    await (await phone.page.waitForSelector("select[name=findable]")).select("no");
+    await until("strangers not to find the teacher", async () => (await found()) === undefined);
+    await inspect(phone, "account");
 
-  await logIn(shared.node, teacher, "tablet");
-  await phone.press("Log out tablet");
-  await until("the tablet to be logged out", async () => (await devices()) === 1);
-  await phone.type("Current password", `password of ${teacher}`, false);
-  await phone.type("New password", "another password");
-  await phone.reads("Password changed");
-  await ok(shared.node, "POST", "/sessions", { body: { user: teacher, password: "another password", device: "tablet" } });
-  await phone.reads("tablet", "ul[aria-label=Devices]");
-  await inspect(phone, "security");
+    await logIn(shared.node, teacher, "tablet");
+    await phone.press("Log out tablet");
+    await until("the tablet to be logged out", async () => (await devices()) === 1);
+    await phone.type("Current password", `password of ${teacher}`, false);
+    await phone.type("New password", "another password");
+    await phone.reads("Password changed");
+    await ok(shared.node, "POST", "/sessions", {
+      body: { user: teacher, password: "another password", device: "tablet" },
+    });
+    await phone.reads("tablet", "ul[aria-label=Devices]");
+    await inspect(phone, "security");
 
-  await phone.press("Delete account");
-  await phone.type("Type", teacher);
-  await phone.reads("Sign up");
-  await assert.rejects(ok(shared.node, "GET", "/account", { token: chatToken({ sub: teacher }) }), /AccountNotFound/);
-  await inspect(phone, "login");
-});
+    await phone.press("Delete account");
+    await phone.type("Type", teacher);
+    await phone.reads("Sign up");
+    await assert.rejects(ok(shared.node, "GET", "/account", { token: chatToken({ sub: teacher }) }), /AccountNotFound/);
+    await inspect(phone, "login");
+  },
+);
 
 extended("a user downloads their data, and erases the account with its messages", shared, async ({ later }) => {
   const { teacher, pupil, chat } = await accounts();

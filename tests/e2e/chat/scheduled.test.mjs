@@ -28,6 +28,12 @@ scenario("each scheduled message is sent once although the leader dies among the
   await leader.end("SIGKILL");
 
   await until("all to be sent", async () => (await listOf("ann", survivor)).length === 0);
-  const { messages } = await as("ben", "GET", `/conversations/${privately("ann", "ben")}/messages?limit=100`, undefined, survivor);
+  const { messages } = await as(
+    "ben",
+    "GET",
+    `/conversations/${privately("ann", "ben")}/messages?limit=100`,
+    undefined,
+    survivor,
+  );
   assert.deepEqual(messages.map(words), said);
 });

@@ -53,49 +53,64 @@ async function startWithAda(later) {
   return { node, ada: later(await Chatter.connect(node, "ada")) };
 }
 
-scenario("the index finds messages at once, the newest first across conversations, and not what is gone", {}, async ({ later }) => {
-  const { node, ada } = await startWithAda(later);
-  const history = [["bob", 2021], ["cyd", 2022], ["bob", 2023]];
-  for (const [peer, year] of history) {
-    const messages = [{ sender: peer, cmid: newCmid(), at: Date.UTC(year), content: text(`北京 ${year}`) }];
-    await ok(node, "POST", `/conversations/${privately("ada", peer)}/messages/import`, { token: backendToken(), body: { messages } });
-  }
-  const root = await ada.send("bob", "東京に行きます");
-  await ada.send("bob", "京都にも", { options: { thread: root.seq } });
-  assert.deepEqual(await find(node, "京"), ["京都にも", "東京に行きます", "北京 2023", "北京 2022", "北京 2021"]);
-  assert.deepEqual(await find(node, "東京"), ["東京に行きます"]);
+scenario(
+  "the index finds messages at once, the newest first across conversations, and not what is gone",
+  {},
+  async ({ later }) => {
+    const { node, ada } = await startWithAda(later);
+    const history = [
+      ["bob", 2021],
+      ["cyd", 2022],
+      ["bob", 2023],
+    ];
+    for (const [peer, year] of history) {
+      const messages = [{ sender: peer, cmid: newCmid(), at: Date.UTC(year), content: text(`北京 ${year}`) }];
+      await ok(node, "POST", `/conversations/${privately("ada", peer)}/messages/import`, {
+        token: backendToken(),
+        body: { messages },
+      });
+    }
+    const root = await ada.send("bob", "東京に行きます");
+    await ada.send("bob", "京都にも", { options: { thread: root.seq } });
+    assert.deepEqual(await find(node, "京"), ["京都にも", "東京に行きます", "北京 2023", "北京 2022", "北京 2021"]);
+    assert.deepEqual(await find(node, "東京"), ["東京に行きます"]);
 
-  const recalled = await ada.send("bob", "a secret");
-  const edited = await ada.send("bob", "another secret");
-  assert.equal((await find(node, "secret")).length, 2);
-  await ada.ask({ withdraw: { conversation: ADA_AND_BOB, seq: recalled.seq } });
-  await ada.ask({ edit: { conversation: ADA_AND_BOB, seq: edited.seq, content: text("nothing") } });
-  assert.deepEqual([await find(node, "secret"), await find(node, "thing")], [[], ["nothing"]]);
-  assert.equal(await searches(node, "scan"), 0);
-});
+    const recalled = await ada.send("bob", "a secret");
+    const edited = await ada.send("bob", "another secret");
+    assert.equal((await find(node, "secret")).length, 2);
+    await ada.ask({ withdraw: { conversation: ADA_AND_BOB, seq: recalled.seq } });
+    await ada.ask({ edit: { conversation: ADA_AND_BOB, seq: edited.seq, content: text("nothing") } });
+    assert.deepEqual([await find(node, "secret"), await find(node, "thing")], [[], ["nothing"]]);
+    assert.equal(await searches(node, "scan"), 0);
+  },
+);
 
-scenario("a node rebuilds its index after a crash and without its folder, and deletes it when it is disabled", {}, async ({ later }) => {
-  const { node, ada } = await startWithAda(later);
-  await ada.send("bob", "the old mill");
-  const findsByIndex = async () => {
-    await indexed(node);
-    assert.deepEqual([await find(node, "mill"), await searches(node, "index")], [["the old mill"], 1]);
-  };
+scenario(
+  "a node rebuilds its index after a crash and without its folder, and deletes it when it is disabled",
+  {},
+  async ({ later }) => {
+    const { node, ada } = await startWithAda(later);
+    await ada.send("bob", "the old mill");
+    const findsByIndex = async () => {
+      await indexed(node);
+      assert.deepEqual([await find(node, "mill"), await searches(node, "index")], [["the old mill"], 1]);
+    };
 
-  await node.killAndStartAgain();
-  await findsByIndex();
+    await node.killAndStartAgain();
+    await findsByIndex();
 
-  await node.end();
-  await rm(folder(node), { recursive: true });
-  await node.spawn();
-  await findsByIndex();
+    await node.end();
+    await rm(folder(node), { recursive: true });
+    await node.spawn();
+    await findsByIndex();
 
-  await node.end();
-  node.env = { STOA_CHAT__SEARCH_INDEX_DISABLED: "true" };
-  await node.spawn();
-  assert.deepEqual([await find(node, "mill"), await searches(node, "scan")], [["the old mill"], 1]);
-  assert.equal(existsSync(folder(node)), false);
-});
+    await node.end();
+    node.env = { STOA_CHAT__SEARCH_INDEX_DISABLED: "true" };
+    await node.spawn();
+    assert.deepEqual([await find(node, "mill"), await searches(node, "scan")], [["the old mill"], 1]);
+    assert.equal(existsSync(folder(node)), false);
+  },
+);
 
 scenario("a node that is restored from a backup indexes what the backup has", {}, async ({ later }) => {
   const { node, ada } = await startWithAda(later);

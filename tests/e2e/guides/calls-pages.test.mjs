@@ -29,10 +29,14 @@ function blocks(page, language, count) {
 function inPage(participant, code, globals = {}) {
   const sdk = `${shared.chromium.pages.origin}/livekit-client.esm.mjs`;
   const source = forNode(code, shared.node).replaceAll('"livekit-client"', `"${sdk}"`);
-  return participant.run(async (source, globals) => {
-    Object.assign(window, globals);
-    await import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
-  }, source, globals);
+  return participant.run(
+    async (source, globals) => {
+      Object.assign(window, globals);
+      await import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
+    },
+    source,
+    globals,
+  );
 }
 
 /** The JSON documents that commands printed one after the other. */
@@ -74,7 +78,10 @@ scenario("rooms.md: tokens, data messages, notes and moderation", shared, async 
   assert.deepEqual((await findAda()).attributes, { role: "listener" });
 
   await backEnd(forward);
-  assert.deepEqual((await service().listRooms(["overflow"])).map(({ numParticipants }) => numParticipants), [0]);
+  assert.deepEqual(
+    (await service().listRooms(["overflow"])).map(({ numParticipants }) => numParticipants),
+    [0],
+  );
 
   await backEnd(remove);
   for (const participant of [ada, ben]) {
@@ -91,7 +98,10 @@ extended("simulcast.md: a subscriber gets the layer that it asks for", shared, a
   const ben = later(await chromium.join(node, room, "ben"));
   await ben.sees("ada");
   const { tracks } = await service().getParticipant(room, "ada");
-  assert.deepEqual(tracks[0].layers.map(({ height }) => height), [180, 360, 720]);
+  assert.deepEqual(
+    tracks[0].layers.map(({ height }) => height),
+    [180, 360, 720],
+  );
 
   const width = async () => (await ben.received()).ada.camera.width;
   await until("a larger layer", async () => (await width()) > 320);

@@ -171,7 +171,10 @@ extended("two users chat through the example, privately and in a group", shared,
   assert.equal(refused.status, 400);
 
   const logged = [ada, bob, bobAgain].flatMap(({ page }) => page.lines);
-  assert.deepEqual(logged.filter((line) => line.startsWith("page error")), []);
+  assert.deepEqual(
+    logged.filter((line) => line.startsWith("page error")),
+    [],
+  );
 });
 
 scenario("the examples of the chat pages do what they say", shared, async () => {
@@ -210,12 +213,21 @@ scenario("the echo bot of the client's README answers", shared, async ({ later }
   const [code] = codeBlocks(CLIENT_README, "js");
   await shell(createAccount, node);
   const entries = `"${ROOT}/web/im/src/index.ts" "${ROOT}/web/im/src/node.ts"`;
-  await shell(`"${ESBUILD}" ${entries} --bundle --format=esm --platform=node --outdir=im --out-extension:.js=.mjs`, node);
+  await shell(
+    `"${ESBUILD}" ${entries} --bundle --format=esm --platform=node --outdir=im --out-extension:.js=.mjs`,
+    node,
+  );
 
   await enroll(node, ["hal"]);
   const hal = later(await Chatter.connect(node, "hal"));
   for (const waiting of ["one", "two"]) await hal.send("echo", waiting);
-  later(await startProgram(node, "echo.mjs", code.replace("@stoa/im/node", "./im/node.mjs").replace("@stoa/im", "./im/index.mjs")));
+  later(
+    await startProgram(
+      node,
+      "echo.mjs",
+      code.replace("@stoa/im/node", "./im/node.mjs").replace("@stoa/im", "./im/index.mjs"),
+    ),
+  );
   await hal.has("c:echo:hal", 4);
 
   await hal.send("echo", "three", { options: { thread: 1 } });

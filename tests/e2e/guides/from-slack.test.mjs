@@ -14,7 +14,14 @@ const token = backendToken();
 
 const ts = (second, micros = 100) => `${1_700_000_000 + second}.${String(micros).padStart(6, "0")}`;
 const said = (second, user, text, more = {}) => ({ type: "message", user, text, ts: ts(second), ...more });
-const ofBot = (second, more) => ({ type: "message", subtype: "bot_message", bot_id: "B1", username: "Builds", ts: ts(second), ...more });
+const ofBot = (second, more) => ({
+  type: "message",
+  subtype: "bot_message",
+  bot_id: "B1",
+  username: "Builds",
+  ts: ts(second),
+  ...more,
+});
 
 /** More than one request holds, between a root and its last reply. */
 const FILLER = Array.from({ length: 520 }, (_, index) => said(100 + index, "U2", `filler ${index}`));
@@ -26,24 +33,48 @@ const EXPORT = {
     { id: "U3", name: "cyd", deleted: true, profile: {} },
   ],
   "channels.json": [
-    { id: "C1", name: "général", created: "1690000000", creator: "U3", members: ["U1", "U2", "U3"], pins: [{ id: ts(1) }], purpose: { value: "Q &amp; A" } },
+    {
+      id: "C1",
+      name: "général",
+      created: "1690000000",
+      creator: "U3",
+      members: ["U1", "U2", "U3"],
+      pins: [{ id: ts(1) }],
+      purpose: { value: "Q &amp; A" },
+    },
     { id: "C2", name: "old", created: 1_690_000_000, creator: "U1", is_archived: true, members: [] },
   ],
   "groups.json": [{ id: "G1", name: "plans", created: 1_690_000_000, creator: "U1", members: ["U1"] }],
   "mpims.json": [{ id: "G2", name: "mpdm-ada--bob-1", created: 1_690_000_000, creator: "U2", members: ["U1", "U2"] }],
-  "dms.json": [{ id: "D1", members: ["U2", "U1"] }, { id: "D2", members: ["U1", "U1"] }],
+  "dms.json": [
+    { id: "D1", members: ["U2", "U1"] },
+    { id: "D2", members: ["U1", "U1"] },
+  ],
   "général/2023-11-14.json": [
-    said(2, "U2", "<!here> <https://example.org/a?b=1&amp;c=:wave:|plan>, <mailto:b@example.org|b@example.org> `:wave:` &amp;lt;", {
-      thread_ts: ts(1),
-      edited: { user: "U2", ts: ts(2, 0) },
-    }),
+    said(
+      2,
+      "U2",
+      "<!here> <https://example.org/a?b=1&amp;c=:wave:|plan>, <mailto:b@example.org|b@example.org> `:wave:` &amp;lt;",
+      {
+        thread_ts: ts(1),
+        edited: { user: "U2", ts: ts(2, 0) },
+      },
+    ),
     said(0, "U2", "<@U2> has joined the channel", { subtype: "channel_join" }),
     said(1, "U1", "Hi <@U2> :wave:, see <#C2|>", {
       thread_ts: ts(1),
-      reactions: [{ name: "wave::skin-tone-3", users: ["U2", "W9"] }, { name: "ours", users: ["U1"] }],
+      reactions: [
+        { name: "wave::skin-tone-3", users: ["U2", "W9"] },
+        { name: "ours", users: ["U1"] },
+      ],
     }),
-    ofBot(3, { text: "Build", attachments: [{ fallback: "passed" }, { from_url: "https://example.org", title: "a preview" }] }),
-    said(4, "U3", "", { files: [{ name: "a.pdf", permalink: "https://example.org/f", url_private: "https://example.org/f?t=secret" }] }),
+    ofBot(3, {
+      text: "Build",
+      attachments: [{ fallback: "passed" }, { from_url: "https://example.org", title: "a preview" }],
+    }),
+    said(4, "U3", "", {
+      files: [{ name: "a.pdf", permalink: "https://example.org/f", url_private: "https://example.org/f?t=secret" }],
+    }),
     said(-9, "USLACKBOT", "This message was deleted.", { subtype: "tombstone" }),
     said(5, "U1", "its root is older than the export", { thread_ts: ts(-9) }),
   ],
@@ -71,17 +102,23 @@ async function save(folder, files) {
 extended("a Slack export is tried, imported and imported again, and everything is there once", shared, async () => {
   const { node } = shared;
   const cwd = join(node.data, "from-slack");
-  await cp(join(ROOT, "examples/from-slack"), cwd, { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+  await cp(join(ROOT, "examples/from-slack"), cwd, {
+    recursive: true,
+    filter: (path) => !path.endsWith("node_modules"),
+  });
   await save(cwd, { "node_modules/emoji-datasource/index.json": EMOJI });
   await save(join(cwd, "export"), EXPORT);
 
   const env = { ...process.env, STOA_URL: node.http, STOA_TOKEN: token };
   const run = (...flags) =>
     new Promise((done) => {
-      execFile(process.execPath, ["import.mjs", ...flags, "export"], { cwd, env }, (error, out, log) => done([error?.code ?? 0, out + log]));
+      execFile(process.execPath, ["import.mjs", ...flags, "export"], { cwd, env }, (error, out, log) =>
+        done([error?.code ?? 0, out + log]),
+      );
     });
   const get = (path) => ok(node, "GET", path, { token });
-  const history = async (id, query = "") => (await get(`/conversations/${id}/messages?from=1&limit=5${query}`)).messages;
+  const history = async (id, query = "") =>
+    (await get(`/conversations/${id}/messages?from=1&limit=5${query}`)).messages;
 
   const [tried, prediction] = await run("--dry-run");
   assert.equal(tried, 0, prediction);
@@ -90,19 +127,28 @@ extended("a Slack export is tried, imported and imported again, and everything i
   assert.equal(status, 0, totals);
   assert.ok(prediction.startsWith(totals), prediction);
   assert.match(totals, /^messages created: 530$/m);
-  assert.match(totals, /^left out: conversations with oneself: 1\nleft out: messages of a third party in direct messages: 1$/m);
+  assert.match(
+    totals,
+    /^left out: conversations with oneself: 1\nleft out: messages of a third party in direct messages: 1$/m,
+  );
   assert.doesNotMatch((await run())[1], /created|refused/);
 
   const general = await history("g:C1");
-  assert.deepEqual(general.map((message) => [message.sender, words(message), message.options.thread]), [
-    ["U1", "Hi @Bob B 👋, see #old", undefined],
-    ["U2", "@here plan (https://example.org/a?b=1&c=:wave:), b@example.org `:wave:` &lt;", "1"],
-    ["B1", "Build\npassed", undefined],
-    ["U3", "a.pdf (https://example.org/f)", undefined],
-    ["U1", "its root is older than the export", undefined],
-  ]);
+  assert.deepEqual(
+    general.map((message) => [message.sender, words(message), message.options.thread]),
+    [
+      ["U1", "Hi @Bob B 👋, see #old", undefined],
+      ["U2", "@here plan (https://example.org/a?b=1&c=:wave:), b@example.org `:wave:` &lt;", "1"],
+      ["B1", "Build\npassed", undefined],
+      ["U3", "a.pdf (https://example.org/f)", undefined],
+      ["U1", "its root is older than the export", undefined],
+    ],
+  );
   assert.deepEqual([general[0].reactions, general[0].pinned, general[1].edits], [{ "👋🏼": 2, ":ours:": 1 }, true, 1]);
-  assert.deepEqual((await history("g:C1", "&thread=1")).map(({ seq }) => seq), ["2", "526"]);
+  assert.deepEqual(
+    (await history("g:C1", "&thread=1")).map(({ seq }) => seq),
+    ["2", "526"],
+  );
 
   const { owner, members, about } = await get("/groups/C1");
   assert.deepEqual([owner, members, about], ["U1", 2, "Q & A"]);
@@ -125,6 +171,7 @@ extended("a Slack export is tried, imported and imported again, and everything i
     "groups.json": [{ id: "G3", name: "board", created: 1_690_000_000, creator: "U1", members: ["U1"] }],
     "board/2023-11-14.json": [said(1, "U1", "not for Bob")],
   });
-  for (const flags of [["--dry-run"], []]) assert.match((await run(...flags))[1], /^refused: board: another group has the id G3$/m);
+  for (const flags of [["--dry-run"], []])
+    assert.match((await run(...flags))[1], /^refused: board: another group has the id G3$/m);
   assert.equal((await get("/groups/G3")).members, 1);
 });

@@ -70,7 +70,10 @@ extended("the guide's stream is watched in every way, recorded, and signed for",
   const recording = await ffprobe(join(node.data, "show.mp4"));
   assert.deepEqual([recording.video.width, recording.audio.codec_name], [WIDTH, "aac"]);
   const library = new LibraryClient(node);
-  await until("the recording's asset", async () => (await library.ask("GET", "/v1/assets?stream=show&state=ready")).total);
+  await until(
+    "the recording's asset",
+    async () => (await library.ask("GET", "/v1/assets?stream=show&state=ready")).total,
+  );
 
   const printed = await shell(sign, node, { env: { STOA_PORT_BASE: `${node.base}` } });
   const [signed] = /http:\S+\.flv\S+/.exec(printed);

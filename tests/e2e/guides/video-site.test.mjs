@@ -38,33 +38,37 @@ test("the guide quotes its example", () => {
   assertQuotedFrom(PAGE, "html", [`${EXAMPLE}/index.html`]);
 });
 
-scenario("a visitor uploads a video, sees it become ready, and plays it by its signature", shared, async ({ later }) => {
-  const library = new LibraryClient(shared.node);
-  const foreign = await until("the library", () => library.ask("POST", "/v1/assets", { name: "Not of the site" }));
-  const site = await startSite(later);
-  const page = await shared.chromium.open(site);
-  later({ page, identity: "visitor", close: () => page.close() });
+scenario(
+  "a visitor uploads a video, sees it become ready, and plays it by its signature",
+  shared,
+  async ({ later }) => {
+    const library = new LibraryClient(shared.node);
+    const foreign = await until("the library", () => library.ask("POST", "/v1/assets", { name: "Not of the site" }));
+    const site = await startSite(later);
+    const page = await shared.chromium.open(site);
+    later({ page, identity: "visitor", close: () => page.close() });
 
-  const listed = () => page.$$eval("li", (items) => items.map((item) => item.textContent));
-  const upload = async (path, entry) => {
-    await (await page.$("input")).uploadFile(path);
-    await until(`the list to have "${entry}"`, async () => (await listed()).includes(entry));
-  };
+    const listed = () => page.$$eval("li", (items) => items.map((item) => item.textContent));
+    const upload = async (path, entry) => {
+      await (await page.$("input")).uploadFile(path);
+      await until(`the list to have "${entry}"`, async () => (await listed()).includes(entry));
+    };
 
-  await upload(await film("<b>harbour.mp4", { seconds: 2, size: "160x90" }), "<b>harbour.mp4 ready");
-  await page.click("li button");
-  await until("the video to play", () => page.$eval("stoa-player", (player) => player.currentTime > 0.5));
+    await upload(await film("<b>harbour.mp4", { seconds: 2, size: "160x90" }), "<b>harbour.mp4 ready");
+    await page.click("li button");
+    await until("the video to play", () => page.$eval("stoa-player", (player) => player.currentTime > 0.5));
 
-  const id = await page.$eval("stoa-player", (player) => player.getAttribute("asset"));
-  const unsigned = await fetch(`${shared.node.http}/library/${id}/index.m3u8`);
-  assert.ok([401, 403].includes(unsigned.status), `${unsigned.status}`);
-  assert.equal((await fetch(`${site}videos/${foreign.id}/playback`)).status, 404);
+    const id = await page.$eval("stoa-player", (player) => player.getAttribute("asset"));
+    const unsigned = await fetch(`${shared.node.http}/library/${id}/index.m3u8`);
+    assert.ok([401, 403].includes(unsigned.status), `${unsigned.status}`);
+    assert.equal((await fetch(`${site}videos/${foreign.id}/playback`)).status, 404);
 
-  const { tasks } = await library.ask("GET", `/v1/tasks?asset=${id}`);
-  const encoded = await library.ended(tasks[0].id);
-  assert.deepEqual([encoded.state, encoded.steps[0].kind], ["done", "adaptive"]);
+    const { tasks } = await library.ask("GET", `/v1/tasks?asset=${id}`);
+    const encoded = await library.ended(tasks[0].id);
+    assert.deepEqual([encoded.state, encoded.steps[0].kind], ["done", "adaptive"]);
 
-  await writeFile(join(scratch, "notes.mp4"), "This is no video.");
-  await upload(join(scratch, "notes.mp4"), "notes.mp4 failed: NotMedia");
-  assert.equal((await listed()).length, 2);
-});
+    await writeFile(join(scratch, "notes.mp4"), "This is no video.");
+    await upload(join(scratch, "notes.mp4"), "notes.mp4 failed: NotMedia");
+    assert.equal((await listed()).length, 2);
+  },
+);

@@ -41,47 +41,58 @@ test("the guide quotes the example", () => {
   assertQuotedFrom(GUIDE, "python", [`${EXAMPLE}/agent.py`]);
 });
 
-scenario("the agent greets, answers speech and text, and is there again after a reload", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const service = new RoomServiceClient(node.http, KEY, SECRET);
-  later({ close: () => service.deleteRoom(room) });
-  await startWorker(later);
-  const token = await joinToken(room, "ada");
+scenario(
+  "the agent greets, answers speech and text, and is there again after a reload",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const service = new RoomServiceClient(node.http, KEY, SECRET);
+    later({ close: () => service.deleteRoom(room) });
+    await startWorker(later);
+    const token = await joinToken(room, "ada");
 
-  const ada = call(node, token, later);
-  const { identity: agent } = await ada.reads(/Hello, ada/);
-  ada.do("type good morning");
-  await ada.reads(/You said good morning/);
-  await ada.hears(agent);
-  ada.do("say Is there anybody in this room who can hear me?");
-  assert.equal((await ada.reads(/^something for \d+ seconds/)).identity, "ada");
-  assert.equal((await ada.reads(/You said something/)).identity, agent);
+    const ada = call(node, token, later);
+    const { identity: agent } = await ada.reads(/Hello, ada/);
+    ada.do("type good morning");
+    await ada.reads(/You said good morning/);
+    await ada.hears(agent);
+    ada.do("say Is there anybody in this room who can hear me?");
+    assert.equal((await ada.reads(/^something for \d+ seconds/)).identity, "ada");
+    assert.equal((await ada.reads(/You said something/)).identity, agent);
 
-  await ada.hangUp();
-  const { identity } = await call(node, token, later).reads(/Hello, ada/);
-  assert.notEqual(identity, agent);
-  await onlyJob(node, room, { state: "running", identity, restarts: undefined });
-  assert.equal((await service.listParticipants(room)).length, 2);
-});
+    await ada.hangUp();
+    const { identity } = await call(node, token, later).reads(/Hello, ada/);
+    assert.notEqual(identity, agent);
+    await onlyJob(node, room, { state: "running", identity, restarts: undefined });
+    assert.equal((await service.listParticipants(room)).length, 2);
+  },
+);
 
-scenario("a named agent comes by a token, and another worker replaces it when it is killed", shared, async ({ later }) => {
-  const { node } = shared;
-  const [before, after] = codeBlocks(GUIDE, "diff")[0].trim().split("\n").map((line) => line.slice(1));
-  const named = (source) => source.replace(before, after);
-  const first = await startWorker(later, named);
-  const ada = call(node, (await runModule(codeBlocks(GUIDE, "js")[0], node)).trim(), later);
-  await ada.reads(/Hello, ada/);
+scenario(
+  "a named agent comes by a token, and another worker replaces it when it is killed",
+  shared,
+  async ({ later }) => {
+    const { node } = shared;
+    const [before, after] = codeBlocks(GUIDE, "diff")[0]
+      .trim()
+      .split("\n")
+      .map((line) => line.slice(1));
+    const named = (source) => source.replace(before, after);
+    const first = await startWorker(later, named);
+    const ada = call(node, (await runModule(codeBlocks(GUIDE, "js")[0], node)).trim(), later);
+    await ada.reads(/Hello, ada/);
 
-  const second = await startWorker(later, named);
-  await first.close();
-  const { identity } = await ada.reads(/Hello, ada/, 1);
-  ada.do("type who are you");
-  await ada.hears(identity);
-  await onlyJob(node, "lesson", { state: "running", identity, detail: "the worker is gone" });
+    const second = await startWorker(later, named);
+    await first.close();
+    const { identity } = await ada.reads(/Hello, ada/, 1);
+    ada.do("type who are you");
+    await ada.hears(identity);
+    await onlyJob(node, "lesson", { state: "running", identity, detail: "the worker is gone" });
 
-  await ada.hangUp();
-  await until("the agent's process to end with the room", () => second.printed.includes("process exiting"));
-});
+    await ada.hangUp();
+    await until("the agent's process to end with the room", () => second.printed.includes("process exiting"));
+  },
+);
 
 scenario("the manual's dispatch shows in its listing", shared, async () => {
   const { node } = shared;

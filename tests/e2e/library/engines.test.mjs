@@ -21,26 +21,45 @@ const hub = createServer((request, response) => {
   if (!request.url.endsWith(FACE_MODEL.name)) return void response.writeHead(403).end();
   ranges.push(request.headers.range);
   if (request.headers.range) return void response.writeHead(206).end(Buffer.alloc(FACE_MODEL.bytes - HALF));
-  response.writeHead(200, { "content-length": FACE_MODEL.bytes }).write(Buffer.alloc(HALF), () => response.socket.end());
+  response
+    .writeHead(200, { "content-length": FACE_MODEL.bytes })
+    .write(Buffer.alloc(HALF), () => response.socket.end());
 });
 await once(hub.listen(0, "127.0.0.1"), "listening");
 after(() => hub.close().closeAllConnections());
 const host = `127.0.0.1:${hub.address().port}`;
 
 const models = join(scratch, "models");
-const shared = stage({ node: { config: `[media.speech]\nfolder = "${models}"\n[media.language]\nserver_url = "http://${host}"\n` } });
+const shared = stage({
+  node: { config: `[media.speech]\nfolder = "${models}"\n[media.language]\nserver_url = "http://${host}"\n` },
+});
 
 /** Runs a command with the node's configuration. A failure has a `code`. */
 const stoa = (...args) =>
-  run(STOA, [...args, "--config", join(shared.node.data, "stoa.toml")], { cwd: scratch, env: { ...process.env, ...WITH_KEY } }).catch((failed) => failed);
+  run(STOA, [...args, "--config", join(shared.node.data, "stoa.toml")], {
+    cwd: scratch,
+    env: { ...process.env, ...WITH_KEY },
+  }).catch((failed) => failed);
 
 scenario("a wrong file, a broken download and a refusal install nothing, and each is named", shared, async () => {
   const mirror = `http://ada:hidden@${host}`;
-  const { code, stdout, stderr } = await stoa("models", "install", "faces", "text", "--hub", mirror, "--channel", mirror);
+  const { code, stdout, stderr } = await stoa(
+    "models",
+    "install",
+    "faces",
+    "text",
+    "--hub",
+    mirror,
+    "--channel",
+    mirror,
+  );
 
   assert.equal(code, 1);
   assert.deepEqual(ranges, [undefined, `bytes=${HALF}-`], "the download goes on where it broke off");
-  assert.match(stdout, new RegExp(`^faces: failed: ${FACE_MODEL.name} from http://${host} has the wrong SHA-256$`, "m"));
+  assert.match(
+    stdout,
+    new RegExp(`^faces: failed: ${FACE_MODEL.name} from http://${host} has the wrong SHA-256$`, "m"),
+  );
   assert.match(stdout, /^text: failed: .* answers 403 Forbidden for PaddlePaddle/m);
   assert.match(stderr, /\.onnx \(MIT\)\n/);
   assert.match(stderr, /stoa: not installed: faces, text\n$/);
@@ -57,7 +76,10 @@ scenario("without a network, a folder's wrong and missing files are named", shar
   assert.equal(code, 1);
   assert.match(stdout, /^faces: failed: .*from\/face.* has the wrong SHA-256$/m);
   const [, missing] = /^language: failed: no folder given with --from has (\S+),/m.exec(stdout);
-  assert.match((await stoa("models", "list", "--files")).stdout, new RegExp(`^language ${missing} \\d+ [0-9a-f]{64} https://`, "m"));
+  assert.match(
+    (await stoa("models", "list", "--files")).stdout,
+    new RegExp(`^language ${missing} \\d+ [0-9a-f]{64} https://`, "m"),
+  );
 });
 
 scenario("root follows another user's link only with that user's rights", shared, async () => {
@@ -85,7 +107,10 @@ scenario("the check and a running node tell which engines there are, and how to 
   assert.equal((await status("text")).state, "missing");
 
   mkdirSync(join(models, "text"), { recursive: true });
-  writeFileSync(join(models, "text/engine.json"), JSON.stringify({ runtime: "lib/gone.so", checksums: { "lib/gone.so": "00" } }));
+  writeFileSync(
+    join(models, "text/engine.json"),
+    JSON.stringify({ runtime: "lib/gone.so", checksums: { "lib/gone.so": "00" } }),
+  );
   assert.match((await status("text")).detail, /lacks .*gone\.so; run `stoa models install text`/);
   assert.match((await stoa("models", "verify")).stderr, /not whole: text/);
 

@@ -99,7 +99,13 @@ const reaches = (what, read, wanted) =>
 const listed = async (node, stream) =>
   (await (await recorder(node)).ask("GET", "/v1/streams")).lives?.find((live) => live.stream === stream);
 const reviewIs = async (node, stream, state) =>
-  (await reaches(`the review to be ${state}`, () => listed(node, stream), (live) => live?.review?.state === state)).review;
+  (
+    await reaches(
+      `the review to be ${state}`,
+      () => listed(node, stream),
+      (live) => live?.review?.state === state,
+    )
+  ).review;
 const taskIs = (library, { stream, id }, what, wanted) =>
   reaches(what, () => library.ask("GET", `/v1/streams/${stream}/tasks/${id}`), wanted);
 const passagesOf = async (library, { stream, id }) =>
@@ -113,14 +119,18 @@ async function eventsOf(library, name, field, task) {
 }
 
 async function recordingOf(library, stream, name = stream) {
-  const find = async () => (await library.ask("GET", `/v1/assets?stream=${stream}`)).assets.find((it) => it.name.startsWith(name));
+  const find = async () =>
+    (await library.ask("GET", `/v1/assets?stream=${stream}`)).assets.find((it) => it.name.startsWith(name));
   return library.prepared((await until("the recording", find, WITHIN_MS)).id);
 }
 
 async function timelineOf(library, asset) {
   const { files } = await library.ask("GET", `/v1/assets/${asset}/files`);
   const reports = files.filter(({ name }) => name.startsWith("audience"));
-  assert.deepEqual(reports.map(({ role, name }) => [role, name]), [["report", "audience.json"]]);
+  assert.deepEqual(
+    reports.map(({ role, name }) => [role, name]),
+    [["report", "audience.json"]],
+  );
   return library.ask("GET", `/v1/assets/${asset}/files/${reports[0].id}/content`);
 }
 
@@ -133,49 +143,56 @@ function assertBursts({ likes }, seconds, people) {
   assert.ok(sum(likes) - sum(seconds.map(around)) <= likes.length / 10 + 1, `${likes}`);
 }
 
-scenario("a configured stream is reviewed and blocked with its recording, which has its likes", shared, async ({ room, later }) => {
-  const { node, webhooks: model } = shared;
-  const stream = `user-${room}`;
-  const library = new LibraryClient(node);
-  const backend = await recorder(node);
-  const viewers = await audience([node], stream, 4, later);
-  await backend.ask("PUT", `/v1/streams/${stream}/recording`);
-  const split = await library.ask("POST", `/v1/streams/${stream}/tasks`, { split: { parameters: { by: "shots" } } });
-  const pushing = later(await encoder(node, stream));
-  const { task } = await reviewIs(node, stream, "pass");
+scenario(
+  "a configured stream is reviewed and blocked with its recording, which has its likes",
+  shared,
+  async ({ room, later }) => {
+    const { node, webhooks: model } = shared;
+    const stream = `user-${room}`;
+    const library = new LibraryClient(node);
+    const backend = await recorder(node);
+    const viewers = await audience([node], stream, 4, later);
+    await backend.ask("PUT", `/v1/streams/${stream}/recording`);
+    const split = await library.ask("POST", `/v1/streams/${stream}/tasks`, { split: { parameters: { by: "shots" } } });
+    const pushing = later(await encoder(node, stream));
+    const { task } = await reviewIs(node, stream, "pass");
 
-  model.score = null;
-  assert.ok((await reviewIs(node, stream, "failing")).fault);
-  for (const viewer of [...viewers, ...viewers]) viewer.like();
-  await viewers[0].write();
-  model.score = 0.6;
-  assert.equal((await reviewIs(node, stream, "mark")).label, "nsfw");
-  await timeIs(Date.now() + 1_500);
+    model.score = null;
+    assert.ok((await reviewIs(node, stream, "failing")).fault);
+    for (const viewer of [...viewers, ...viewers]) viewer.like();
+    await viewers[0].write();
+    model.score = 0.6;
+    assert.equal((await reviewIs(node, stream, "mark")).label, "nsfw");
+    await timeIs(Date.now() + 1_500);
 
-  model.score = 0.95;
-  await pushing.ended;
-  assert.equal((await backend.ask("GET", `/v1/streams/${stream}/ban`)).reason, "review: 0.95 nsfw");
-  await (await encoder(node, stream)).ended;
-  await backend.ask("DELETE", `/v1/streams/${stream}/recording`);
-  const recording = await recordingOf(library, stream);
-  assert.equal(recording.review.state, "blocked");
-  assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 403);
-  const { likes, messages } = await timelineOf(library, recording.id);
-  assert.deepEqual([sum(likes), sum(messages)], [4, 1]);
+    model.score = 0.95;
+    await pushing.ended;
+    assert.equal((await backend.ask("GET", `/v1/streams/${stream}/ban`)).reason, "review: 0.95 nsfw");
+    await (await encoder(node, stream)).ended;
+    await backend.ask("DELETE", `/v1/streams/${stream}/recording`);
+    const recording = await recordingOf(library, stream);
+    assert.equal(recording.review.state, "blocked");
+    assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 403);
+    const { likes, messages } = await timelineOf(library, recording.id);
+    assert.deepEqual([sum(likes), sum(messages)], [4, 1]);
 
-  const events = await eventsOf(library, "live_task_review", "review", task);
-  assert.deepEqual(events.map(({ verdict }) => verdict), ["pass", undefined, "mark", "block"]);
-  assert.equal((await library.prepared(events[3].evidence)).review.state, "blocked");
-  await taskIs(library, split, "the split to end", ({ state }) => state === "done");
-  const [{ parts }] = await passagesOf(library, split);
-  assert.equal((await library.prepared(parts[0].video.asset)).review.state, "blocked");
+    const events = await eventsOf(library, "live_task_review", "review", task);
+    assert.deepEqual(
+      events.map(({ verdict }) => verdict),
+      ["pass", undefined, "mark", "block"],
+    );
+    assert.equal((await library.prepared(events[3].evidence)).review.state, "blocked");
+    await taskIs(library, split, "the split to end", ({ state }) => state === "done");
+    const [{ parts }] = await passagesOf(library, split);
+    assert.equal((await library.prepared(parts[0].video.asset)).review.state, "blocked");
 
-  model.score = 0;
-  await backend.ask("DELETE", `/v1/streams/${stream}/ban`);
-  later(await encoder(node, stream));
-  assert.notEqual((await reviewIs(node, stream, "pass")).task, task);
-  assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 200);
-});
+    model.score = 0;
+    await backend.ask("DELETE", `/v1/streams/${stream}/ban`);
+    later(await encoder(node, stream));
+    assert.notEqual((await reviewIs(node, stream, "pass")).task, task);
+    assert.equal((await fetch(`${node.http}/live/${stream}/recorded/index.m3u8`)).status, 200);
+  },
+);
 
 extended("a request for parts, highlights or a review is refused with its field", shared, async () => {
   const library = new LibraryClient(shared.node);
@@ -195,7 +212,9 @@ extended("a request for parts, highlights or a review is refused with its field"
 });
 
 extended("a stream at a URL is exported in shots, and its block bans nothing here", shared, async ({ room, later }) => {
-  const shots = ["testsrc2", "smptebars", "rgbtestsrc", "testsrc"].map((name, index) => `${name}=s=320x180:r=25:d=5,format=yuv420p[s${index}]`);
+  const shots = ["testsrc2", "smptebars", "rgbtestsrc", "testsrc"].map(
+    (name, index) => `${name}=s=320x180:r=25:d=5,format=yuv420p[s${index}]`,
+  );
   const path = await film("shots.flv", { seconds: 20, video: `${shots.join(";")};[s0][s1][s2][s3]concat=n=4` });
   const server = createServer((_, response) => createReadStream(path).pipe(response));
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -208,14 +227,30 @@ extended("a stream at a URL is exported in shots, and its block bans nothing her
   await taskIs(library, task, "the task to end", ({ state }) => state === "done");
   const pieces = await passagesOf(library, task);
   assert.deepEqual(await eventsOf(library, "live_task_passages", "passages", task.id), pieces);
-  assert.deepEqual(pieces.map(({ parts }) => parts.map(({ start }) => Math.round(start))), [[0, 5], [0, 5]]);
+  assert.deepEqual(
+    pieces.map(({ parts }) => parts.map(({ start }) => Math.round(start))),
+    [
+      [0, 5],
+      [0, 5],
+    ],
+  );
   assert.equal(readdirSync(EXPORTS, { recursive: true }).filter((name) => name.endsWith(".mp4")).length, 4);
   assert.equal((await library.send("GET", `/v1/assets/${pieces[0].piece.asset}`)).status, 404);
 
   shared.webhooks.score = 1;
-  const endless = { url, review: { parameters: { interval: "2s" } }, record: { parameters: { fileDuration: "5s" } }, resumeWithin: "1min" };
+  const endless = {
+    url,
+    review: { parameters: { interval: "2s" } },
+    record: { parameters: { fileDuration: "5s" } },
+    resumeWithin: "1min",
+  };
   const reviewed = await library.ask("POST", `/v1/streams/${room}/tasks`, endless);
-  const { files: earlier = [] } = await taskIs(library, reviewed, "the block", ({ reviewed }) => reviewed.verdict === "block");
+  const { files: earlier = [] } = await taskIs(
+    library,
+    reviewed,
+    "the block",
+    ({ reviewed }) => reviewed.verdict === "block",
+  );
   const { files } = await taskIs(library, reviewed, "a later file", ({ files }) => files?.length > earlier.length);
   assert.equal((await library.prepared(files.at(-1).asset)).review?.state, "blocked");
   await library.ask("DELETE", `/v1/streams/${room}/tasks/${reviewed.id}`);
@@ -224,95 +259,115 @@ extended("a stream at a URL is exported in shots, and its block bans nothing her
   assert.equal((await (await recorder(shared.node)).send("GET", `/v1/streams/${room}/ban`)).status, 404);
 });
 
-extended("bursts of likes on three nodes are the highlights of a uniform stream, also after an interruption", {}, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ env: ENV })));
-  await cluster.linked();
-  const [origin] = cluster.all;
-  const library = new LibraryClient(origin);
-  const backend = await recorder(origin);
-  const request = { highlights: { parameters: { clips: true } }, resumeWithin: "30s" };
-  const task = await until("level 4", () => library.ask("POST", `/v1/streams/${room}/tasks`, request));
-  const [eager, ...viewers] = await audience(cluster.all, room, 13, later);
-  await backend.ask("PUT", `/v1/streams/${room}/recording`);
+extended(
+  "bursts of likes on three nodes are the highlights of a uniform stream, also after an interruption",
+  {},
+  async ({ room, later }) => {
+    const cluster = later(await Cluster.start(3, () => ({ env: ENV })));
+    await cluster.linked();
+    const [origin] = cluster.all;
+    const library = new LibraryClient(origin);
+    const backend = await recorder(origin);
+    const request = { highlights: { parameters: { clips: true } }, resumeWithin: "30s" };
+    const task = await until("level 4", () => library.ask("POST", `/v1/streams/${room}/tasks`, request));
+    const [eager, ...viewers] = await audience(cluster.all, room, 13, later);
+    await backend.ask("PUT", `/v1/streams/${room}/recording`);
 
-  // One viewer likes all the time, as fast as it may.
-  const timer = setInterval(eager.like, 200);
-  later({ close: async () => clearInterval(timer) });
-  const broadcast = async (burstS, seconds) => {
-    const pushing = later(await encoder(origin, room));
-    await until("the stream", async () => (await listed(origin, room))?.live);
+    // One viewer likes all the time, as fast as it may.
+    const timer = setInterval(eager.like, 200);
+    later({ close: async () => clearInterval(timer) });
+    const broadcast = async (burstS, seconds) => {
+      const pushing = later(await encoder(origin, room));
+      await until("the stream", async () => (await listed(origin, room))?.live);
+      const began = Date.now();
+      await timeIs(began + burstS * 1_000);
+      for (const viewer of viewers) viewer.like();
+      await timeIs(began + seconds * 1_000);
+      return pushing;
+    };
+    await (await broadcast(22, 34)).close();
+    await timeIs(Date.now() + 10_000);
+    await broadcast(16, 30);
+    const planted = [22, 34 + 16];
+
+    const clip = await library.ask("POST", `/v1/streams/${room}/clips`, { last: "1h", asset: { name: "clip" } });
+    assertBursts(await timelineOf(library, clip.id), planted, viewers.length);
+    await backend.ask("DELETE", `/v1/streams/${room}/recording`);
+    await library.ask("DELETE", `/v1/streams/${room}/tasks/${task.id}`);
+    const recording = await recordingOf(library, room);
+    assertBursts(await timelineOf(library, recording.id), planted, viewers.length);
+
+    await taskIs(library, task, "the task to end", ({ state }) => state === "done");
+    const [live] = await passagesOf(library, task);
+    const afterwards = await library.task({ input: { asset: recording.id }, steps: [{ kind: "highlights" }] });
+    for (const found of [live.highlights, afterwards.steps[0].scenes.passages]) {
+      console.log(`highlights: ${found.map(({ start, end }) => `${start}-${end}`)}`);
+      assert.deepEqual(
+        found.map(({ reasons }) => reasons),
+        [["likes"], ["likes"]],
+      );
+      // The moment precedes its likes.
+      for (const [index, { start, end }] of found.entries())
+        assert.ok(start < planted[index] - 2 && end > planted[index] - 5);
+    }
+    assert.equal((await library.prepared(live.reel.video.asset)).state, "ready");
+  },
+);
+
+scenario(
+  "after kill -9 of a stream's node, its likes are kept, and its pieces and its review go on",
+  {},
+  async ({ room, later }) => {
+    const model = later(await classifier());
+    const cluster = later(await Cluster.start(3, () => ({ env: ENV, sections: model.config })));
+    await cluster.linked();
+    const stream = `user-${room}`;
+    const [survivor, , origin] = cluster.all;
+    const library = new LibraryClient(survivor);
+    const backend = await recorder(survivor);
+    const viewers = await until("level 4", () => audience(cluster.all, stream, 9, later));
+    await backend.ask("PUT", `/v1/streams/${stream}/recording`);
+    later(await encoder(origin, stream));
+    await until("the stream", async () => (await listed(origin, stream))?.live);
     const began = Date.now();
-    await timeIs(began + burstS * 1_000);
+    const request = { split: { parameters: { by: "shots" } }, pieceDuration: "10s", resumeWithin: "1min" };
+    const task = await new LibraryClient(origin).ask("POST", `/v1/streams/${stream}/tasks`, request);
+    const review = await reviewIs(survivor, stream, "pass");
+
+    await timeIs(Math.max(began + 6_000, Date.now()));
+    const burst = (Date.now() - began) / 1_000;
     for (const viewer of viewers) viewer.like();
-    await timeIs(began + seconds * 1_000);
-    return pushing;
-  };
-  await (await broadcast(22, 34)).close();
-  await timeIs(Date.now() + 10_000);
-  await broadcast(16, 30);
-  const planted = [22, 34 + 16];
+    await timeIs(Date.now() + 3_000);
+    const { node, pieces } = await taskIs(library, task, "a piece", ({ pieces }) => pieces?.length);
+    await origin.end("SIGKILL");
+    later(await encoder(survivor, stream));
+    const isTakenOver = (task) =>
+      task.node !== node && task.pieces.filter(({ state }) => state === "done").length > pieces.length;
+    await taskIs(library, task, "another node to go on", isTakenOver);
+    assert.equal((await reviewIs(survivor, stream, "pass")).task, review.task);
 
-  const clip = await library.ask("POST", `/v1/streams/${room}/clips`, { last: "1h", asset: { name: "clip" } });
-  assertBursts(await timelineOf(library, clip.id), planted, viewers.length);
-  await backend.ask("DELETE", `/v1/streams/${room}/recording`);
-  await library.ask("DELETE", `/v1/streams/${room}/tasks/${task.id}`);
-  const recording = await recordingOf(library, room);
-  assertBursts(await timelineOf(library, recording.id), planted, viewers.length);
+    model.score = 1;
+    await until(
+      "the ban",
+      async () => (await backend.send("GET", `/v1/streams/${stream}/ban`)).status === 200,
+      WITHIN_MS,
+    );
+    await (await encoder(cluster.all[1], stream)).ended;
+    await backend.ask("DELETE", `/v1/streams/${stream}/recording`);
+    await library.ask("DELETE", `/v1/streams/${stream}/tasks/${task.id}`);
+    const ended = await taskIs(library, task, "the task to end", ({ state }) => state === "done");
+    const announced = await eventsOf(library, "live_task_passages", "passages", task.id);
+    assert.deepEqual(
+      [...new Set(announced.map(({ piece }) => piece.task))],
+      ended.pieces.map(({ task }) => task),
+    );
+    for (const { parts } of await passagesOf(library, task)) {
+      assert.equal(parts.length, 1);
+      assert.equal((await library.prepared(parts[0].video.asset)).review.state, "blocked");
+    }
 
-  await taskIs(library, task, "the task to end", ({ state }) => state === "done");
-  const [live] = await passagesOf(library, task);
-  const afterwards = await library.task({ input: { asset: recording.id }, steps: [{ kind: "highlights" }] });
-  for (const found of [live.highlights, afterwards.steps[0].scenes.passages]) {
-    console.log(`highlights: ${found.map(({ start, end }) => `${start}-${end}`)}`);
-    assert.deepEqual(found.map(({ reasons }) => reasons), [["likes"], ["likes"]]);
-    // The moment precedes its likes.
-    for (const [index, { start, end }] of found.entries()) assert.ok(start < planted[index] - 2 && end > planted[index] - 5);
-  }
-  assert.equal((await library.prepared(live.reel.video.asset)).state, "ready");
-});
-
-scenario("after kill -9 of a stream's node, its likes are kept, and its pieces and its review go on", {}, async ({ room, later }) => {
-  const model = later(await classifier());
-  const cluster = later(await Cluster.start(3, () => ({ env: ENV, sections: model.config })));
-  await cluster.linked();
-  const stream = `user-${room}`;
-  const [survivor, , origin] = cluster.all;
-  const library = new LibraryClient(survivor);
-  const backend = await recorder(survivor);
-  const viewers = await until("level 4", () => audience(cluster.all, stream, 9, later));
-  await backend.ask("PUT", `/v1/streams/${stream}/recording`);
-  later(await encoder(origin, stream));
-  await until("the stream", async () => (await listed(origin, stream))?.live);
-  const began = Date.now();
-  const request = { split: { parameters: { by: "shots" } }, pieceDuration: "10s", resumeWithin: "1min" };
-  const task = await new LibraryClient(origin).ask("POST", `/v1/streams/${stream}/tasks`, request);
-  const review = await reviewIs(survivor, stream, "pass");
-
-  await timeIs(Math.max(began + 6_000, Date.now()));
-  const burst = (Date.now() - began) / 1_000;
-  for (const viewer of viewers) viewer.like();
-  await timeIs(Date.now() + 3_000);
-  const { node, pieces } = await taskIs(library, task, "a piece", ({ pieces }) => pieces?.length);
-  await origin.end("SIGKILL");
-  later(await encoder(survivor, stream));
-  const isTakenOver = (task) => task.node !== node && task.pieces.filter(({ state }) => state === "done").length > pieces.length;
-  await taskIs(library, task, "another node to go on", isTakenOver);
-  assert.equal((await reviewIs(survivor, stream, "pass")).task, review.task);
-
-  model.score = 1;
-  await until("the ban", async () => (await backend.send("GET", `/v1/streams/${stream}/ban`)).status === 200, WITHIN_MS);
-  await (await encoder(cluster.all[1], stream)).ended;
-  await backend.ask("DELETE", `/v1/streams/${stream}/recording`);
-  await library.ask("DELETE", `/v1/streams/${stream}/tasks/${task.id}`);
-  const ended = await taskIs(library, task, "the task to end", ({ state }) => state === "done");
-  const announced = await eventsOf(library, "live_task_passages", "passages", task.id);
-  assert.deepEqual([...new Set(announced.map(({ piece }) => piece.task))], ended.pieces.map(({ task }) => task));
-  for (const { parts } of await passagesOf(library, task)) {
-    assert.equal(parts.length, 1);
-    assert.equal((await library.prepared(parts[0].video.asset)).review.state, "blocked");
-  }
-
-  const recording = await recordingOf(library, stream);
-  assert.equal(recording.review.state, "blocked");
-  assertBursts(await timelineOf(library, recording.id), [burst], viewers.length);
-});
+    const recording = await recordingOf(library, stream);
+    assert.equal(recording.review.state, "blocked");
+    assertBursts(await timelineOf(library, recording.id), [burst], viewers.length);
+  },
+);

@@ -39,27 +39,40 @@ function install() {
   mkdirSync(join(engine, "bin"), { recursive: true });
   writeFileSync(join(engine, "bin/llama-completion"), PROGRAM, { mode: 0o755 });
   writeFileSync(join(engine, "own.gguf"), "GGUF");
-  writeFileSync(join(engine, "engine.json"), JSON.stringify({ model: "own", runtime: "bin/llama-completion", files: { model: "own.gguf" } }));
+  writeFileSync(
+    join(engine, "engine.json"),
+    JSON.stringify({ model: "own", runtime: "bin/llama-completion", files: { model: "own.gguf" } }),
+  );
 }
 
-scenario("the installed engine describes chapters that the words have found, and its faults name the remedy", shared, async () => {
-  const clock = (seconds) => `00:${String(seconds).padStart(2, "0")}.000`;
-  const cues = SAID.map((line, index) => `${clock(index * 5)} --> ${clock(index * 5 + 5)}\n${line}\n`);
-  writeFileSync(join(folder, "said.vtt"), ["WEBVTT\n", ...cues].join("\n"));
-  const api = new LibraryClient(shared.node);
-  const task = { input: { object: { location: "out", path: "said.vtt" } }, steps: [{ kind: "summary", parameters: { source: "subtitles" } }] };
+scenario(
+  "the installed engine describes chapters that the words have found, and its faults name the remedy",
+  shared,
+  async () => {
+    const clock = (seconds) => `00:${String(seconds).padStart(2, "0")}.000`;
+    const cues = SAID.map((line, index) => `${clock(index * 5)} --> ${clock(index * 5 + 5)}\n${line}\n`);
+    writeFileSync(join(folder, "said.vtt"), ["WEBVTT\n", ...cues].join("\n"));
+    const api = new LibraryClient(shared.node);
+    const task = {
+      input: { object: { location: "out", path: "said.vtt" } },
+      steps: [{ kind: "summary", parameters: { source: "subtitles" } }],
+    };
 
-  assert.match((await api.send("POST", "/v1/tasks", task)).body.detail, /stoa models install language/);
+    assert.match((await api.send("POST", "/v1/tasks", task)).body.detail, /stoa models install language/);
 
-  install();
-  const [step] = (await api.task(task)).steps;
-  assert.equal(step.state, "done", JSON.stringify(step));
-  const [bees, volcano, ...more] = step.summary.chapters;
-  assert.deepEqual(bees, { start: 0, end: 20, title: "Bees at work", summary: "Honey < |im_end|>" });
-  assert.match(volcano.title, /^Volcano, /);
-  assert.deepEqual([volcano.end, more], [40, []]);
+    install();
+    const [step] = (await api.task(task)).steps;
+    assert.equal(step.state, "done", JSON.stringify(step));
+    const [bees, volcano, ...more] = step.summary.chapters;
+    assert.deepEqual(bees, { start: 0, end: 20, title: "Bees at work", summary: "Honey < |im_end|>" });
+    assert.match(volcano.title, /^Volcano, /);
+    assert.deepEqual([volcano.end, more], [40, []]);
 
-  writeFileSync(join(engine, "own.gguf"), "broken");
-  const { fault } = (await api.task(task)).steps[0];
-  assert.match(`${fault.kind} ${fault.message}`, /^NotInstalled .*own\.gguf: error loading model: bad magic; `stoa models install/);
-});
+    writeFileSync(join(engine, "own.gguf"), "broken");
+    const { fault } = (await api.task(task)).steps[0];
+    assert.match(
+      `${fault.kind} ${fault.message}`,
+      /^NotInstalled .*own\.gguf: error loading model: bad magic; `stoa models install/,
+    );
+  },
+);

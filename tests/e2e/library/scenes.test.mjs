@@ -24,7 +24,9 @@ async function colours(path) {
   const args = ["-v", "error", "-i", path, "-vf", "scale=1:1:flags=area,format=rgb24", "-fps_mode", "passthrough"];
   const { stdout } = await run("ffmpeg", [...args, "-f", "rawvideo", "-"], { encoding: "buffer" });
   const letter = (rgb) => (Math.max(...rgb) - Math.min(...rgb) < 30 ? "-" : "rgb"[rgb.indexOf(Math.max(...rgb))]);
-  return Array.from({ length: stdout.length / 3 }, (_, at) => letter([...stdout.subarray(at * 3, at * 3 + 3)])).join("");
+  return Array.from({ length: stdout.length / 3 }, (_, at) => letter([...stdout.subarray(at * 3, at * 3 + 3)])).join(
+    "",
+  );
 }
 
 let exportCount = 0;
@@ -63,7 +65,10 @@ scenario("a video becomes parts at its cuts, exact to the frame, and its cheer b
   const task = await api.task({ input, steps: [{ kind: "highlights", parameters: { reelDuration: 4 } }] });
   const { signals, reel, passages: highlights } = scenesOf(task.steps[0]);
   assert.deepEqual(signals, ["audio", "motion"]);
-  assert.deepEqual(highlights.map(({ start, end, reasons }) => [start, end, reasons]), [[4.52, 9, ["audio"]]]);
+  assert.deepEqual(
+    highlights.map(({ start, end, reasons }) => [start, end, reasons]),
+    [[4.52, 9, ["audio"]]],
+  );
   assert.equal((await api.prepared(reel.video.asset)).state, "ready");
   assert.equal(await colours(api.url((await api.play(reel.video.asset)).hls)), "g".repeat(100));
 });
@@ -94,7 +99,11 @@ extended("audio alone is divided at pauses, and has a reel and clips under one p
   const { passages } = scenesOf(await exported(path, "split", {}));
   assertNear(passages[1].start, 13, 0.2);
   const durations = await Promise.all(passages.map(async (part) => (await ffprobe(local(part.video))).duration));
-  assertNear(durations.reduce((sum, duration) => sum + duration), 40, 0.15);
+  assertNear(
+    durations.reduce((sum, duration) => sum + duration),
+    40,
+    0.15,
+  );
   assert.equal((await exported(path, "split", { by: "shots" })).fault.kind, "NoVideo");
 
   const found = scenesOf(await exported(path, "highlights", { clips: true }, { main: "best_{number}" }));
@@ -115,8 +124,18 @@ extended("a uniform video is one part, and has no highlights", shared, async () 
 
 extended("subtitles divide a video by topics at the cut between them, and name its parts", shared, async () => {
   const topics = [
-    ["Bread needs flour, water and yeast.", "Knead the dough until the flour is gone.", "The yeast lifts the dough.", "Bake the bread in a hot oven."],
-    ["The planets circle the sun.", "A telescope shows the moons of the planets.", "Each moon has its orbit.", "The sun holds every orbit."],
+    [
+      "Bread needs flour, water and yeast.",
+      "Knead the dough until the flour is gone.",
+      "The yeast lifts the dough.",
+      "Bake the bread in a hot oven.",
+    ],
+    [
+      "The planets circle the sun.",
+      "A telescope shows the moons of the planets.",
+      "Each moon has its orbit.",
+      "The sun holds every orbit.",
+    ],
   ];
   const clock = (seconds) => new Date(seconds * 1000).toISOString().slice(11, 23);
   const cue = (at) => `${clock(at * 5 + 0.5)} --> ${clock(at * 5 + 4)}\n${topics[Math.floor(at / 24)][at % 4]}\n\n`;
@@ -126,7 +145,9 @@ extended("subtitles divide a video by topics at the cut between them, and name i
   const api = library();
   const { id } = await api.upload(await film("talk.mp4", { seconds: 240, video, audio: null }));
   await api.ask("PUT", `/v1/assets/${id}/subtitles/en`, Buffer.from(webvtt));
-  const scenes = scenesOf((await api.task({ input: { asset: id }, steps: [{ kind: "split", template: 27 }] })).steps[0]);
+  const scenes = scenesOf(
+    (await api.task({ input: { asset: id }, steps: [{ kind: "split", template: 27 }] })).steps[0],
+  );
   assert.deepEqual(starts(scenes), [0, 119.4]);
   assert.match(scenes.passages[0].summary, /dough|bread/i);
   assert.match(scenes.passages[1].summary, /planets|orbit/i);

@@ -94,37 +94,61 @@ async function playHls(url) {
   return [answer, ...(await playHls(new URL(entry, url)))];
 }
 
-scenario("a back end refuses and renames publishers and viewers, and is asked once about HLS", shared, async ({ room, later }) => {
-  const [origin, relay] = shared.cluster.all;
-  const refused = later(encoder(origin, `${room}?refuse=unpaid`));
-  await goOnAir(origin, room, later, `key-${room}?as=${room}`);
-  await assertTold(refused, /unpaid/);
+scenario(
+  "a back end refuses and renames publishers and viewers, and is asked once about HLS",
+  shared,
+  async ({ room, later }) => {
+    const [origin, relay] = shared.cluster.all;
+    const refused = later(encoder(origin, `${room}?refuse=unpaid`));
+    await goOnAir(origin, room, later, `key-${room}?as=${room}`);
+    await assertTold(refused, /unpaid/);
 
-  const [{ id, createdAt, ...question }] = questions(({ stream }) => stream === `key-${room}`);
-  const expected = { event: "before_publish", stream: `key-${room}`, protocol: "rtmp", address: "127.0.0.1", query: `as=${room}` };
-  assert.deepEqual(question, expected);
+    const [{ id, createdAt, ...question }] = questions(({ stream }) => stream === `key-${room}`);
+    const expected = {
+      event: "before_publish",
+      stream: `key-${room}`,
+      protocol: "rtmp",
+      address: "127.0.0.1",
+      query: `as=${room}`,
+    };
+    assert.deepEqual(question, expected);
 
-  for (const [index, node] of [origin, relay].entries()) {
-    for (const file of [".flv", ".m3u8", "/index.m3u8", "/360/index.m3u8", "/captions/index.m3u8", "/recorded/index.m3u8"]) {
-      assert.equal(await errorAt(node, `/live/${room}${file}?refuse=unpaid`), "CallbackRefused", file);
+    for (const [index, node] of [origin, relay].entries()) {
+      for (const file of [
+        ".flv",
+        ".m3u8",
+        "/index.m3u8",
+        "/360/index.m3u8",
+        "/captions/index.m3u8",
+        "/recorded/index.m3u8",
+      ]) {
+        assert.equal(await errorAt(node, `/live/${room}${file}?refuse=unpaid`), "CallbackRefused", file);
+      }
+
+      const alias = `alias-${index}-${room}`;
+      await until("a playlist", async () => !(await errorAt(node, `/live/${room}.m3u8`)));
+      const answers = await playHls(`${node.http}/live/${alias}.m3u8?as=${room}`);
+      assert.equal(answers.length, 3);
+      assert.ok(
+        answers.every(({ url, headers }) => url.includes(alias) && headers.get("cache-control").startsWith("private")),
+      );
+      assert.equal(await errorAt(node, `/live/${alias}/captions/index.m3u8?as=${room}`), undefined);
+      assert.deepEqual(
+        questions(({ stream }) => stream === alias).map(({ protocol }) => protocol),
+        ["hls"],
+      );
     }
-
-    const alias = `alias-${index}-${room}`;
-    await until("a playlist", async () => !(await errorAt(node, `/live/${room}.m3u8`)));
-    const answers = await playHls(`${node.http}/live/${alias}.m3u8?as=${room}`);
-    assert.equal(answers.length, 3);
-    assert.ok(answers.every(({ url, headers }) => url.includes(alias) && headers.get("cache-control").startsWith("private")));
-    assert.equal(await errorAt(node, `/live/${alias}/captions/index.m3u8?as=${room}`), undefined);
-    assert.deepEqual(questions(({ stream }) => stream === alias).map(({ protocol }) => protocol), ["hls"]);
-  }
-  assert.equal(await errorAt(relay, `/live/${room}.flv?fail=1`), "CallbackUnavailable");
-});
+    assert.equal(await errorAt(relay, `/live/${room}.flv?fail=1`), "CallbackUnavailable");
+  },
+);
 
 scenario("viewers and publishers are disconnected and banned through any node", shared, async ({ room, later }) => {
   const [first, second, third] = shared.cluster.all;
   const path = `/streams/${room}`;
   const publisher = await goOnAir(first, room, later);
-  const [ada, bob, eve] = await Promise.all(["ada", "bob", "eve"].map((user) => flvViewer(second, room, `user=${user}`, later)));
+  const [ada, bob, eve] = await Promise.all(
+    ["ada", "bob", "eve"].map((user) => flvViewer(second, room, `user=${user}`, later)),
+  );
 
   assert.equal((await api(third, "DELETE", `${path}/viewers?user=ada`)).status, 400, "a misspelt query selects nobody");
   assert.equal((await api(third, "DELETE", `${path}/viewers?viewer=ada`)).status, 204);
@@ -149,35 +173,47 @@ scenario("viewers and publishers are disconnected and banned through any node", 
   assert.equal((await api(third, "DELETE", `${path}/ban`)).status, 404);
 });
 
-extended("a disconnected encoder is told so and may return, and a lifetime ends publishers and viewers", shared, async ({ room, later }) => {
-  const [first, second] = shared.cluster.all;
-  const disconnect = () => api(second, "DELETE", `/streams/${room}/publisher`);
-  assert.equal((await disconnect()).status, 404);
+extended(
+  "a disconnected encoder is told so and may return, and a lifetime ends publishers and viewers",
+  shared,
+  async ({ room, later }) => {
+    const [first, second] = shared.cluster.all;
+    const disconnect = () => api(second, "DELETE", `/streams/${room}/publisher`);
+    assert.equal((await disconnect()).status, 404);
 
-  const publisher = await goOnAir(first, room, later);
-  await leaves(await flvViewer(second, room, "lifetime=1", later));
-  assert.equal((await probe(rtmp(second, `${room}?lifetime=3`), 3600)).streams.length, 2);
-  assert.match((await probe(rtmp(second, `${room}?refuse=unpaid`))).log.join("\n"), /unpaid/);
+    const publisher = await goOnAir(first, room, later);
+    await leaves(await flvViewer(second, room, "lifetime=1", later));
+    assert.equal((await probe(rtmp(second, `${room}?lifetime=3`), 3600)).streams.length, 2);
+    assert.match((await probe(rtmp(second, `${room}?refuse=unpaid`))).log.join("\n"), /unpaid/);
 
-  const asked = () => questions(({ stream, query }) => stream === room && query === "user=hls&lifetime=1").length;
-  await until("an HLS viewer to be asked about again", async () => {
-    await errorAt(first, `/live/${room}.m3u8?user=hls&lifetime=1`);
-    return asked() > 1;
-  });
+    const asked = () => questions(({ stream, query }) => stream === room && query === "user=hls&lifetime=1").length;
+    await until("an HLS viewer to be asked about again", async () => {
+      await errorAt(first, `/live/${room}.m3u8?user=hls&lifetime=1`);
+      return asked() > 1;
+    });
 
-  assert.equal((await disconnect()).status, 204);
-  await assertTold(publisher, /disconnected by the back end/);
-  await assertTold(later(encoder(second, `${room}?lifetime=1`)), /the time that the back end allowed/);
-});
+    assert.equal((await disconnect()).status, 204);
+    await assertTold(publisher, /disconnected by the back end/);
+    await assertTold(later(encoder(second, `${room}?lifetime=1`)), /the time that the back end allowed/);
+  },
+);
 
 extended("an SRT encoder is asked about, and banned", shared, async ({ room, later }) => {
   const [first, second] = shared.cluster.all;
-  const caller = (query) => later(push(`srt://127.0.0.1:${first.base + 11}?streamid=#!::r=live/key-${room},${query}`, { ...SMALL, format: "mpegts" }));
+  const caller = (query) =>
+    later(
+      push(`srt://127.0.0.1:${first.base + 11}?streamid=#!::r=live/key-${room},${query}`, {
+        ...SMALL,
+        format: "mpegts",
+      }),
+    );
   assert.notEqual(await within("the refusal", caller("refuse=unpaid").ended), 0);
 
   const publisher = caller(`as=${room}`);
   await isLive(second, room);
-  const asked = questions(({ stream }) => stream === `key-${room}`).map(({ protocol, query }) => `${protocol} ${query}`);
+  const asked = questions(({ stream }) => stream === `key-${room}`).map(
+    ({ protocol, query }) => `${protocol} ${query}`,
+  );
   assert.deepEqual(asked, ["srt refuse=unpaid", `srt as=${room}`]);
 
   await api(second, "PUT", `/streams/${room}/ban`);
@@ -191,7 +227,10 @@ extended("bans survive a restart, end by themselves, and need a back end's token
   const viewer = await flvViewer(second, watched, "", later);
 
   const authorization = `Bearer ${await joinToken(room, "host", { roomRecord: true, roomAdmin: true })}`;
-  assert.equal((await fetch(`${first.http}/v1/streams/${room}/ban`, { method: "PUT", headers: { authorization } })).status, 403);
+  assert.equal(
+    (await fetch(`${first.http}/v1/streams/${room}/ban`, { method: "PUT", headers: { authorization } })).status,
+    403,
+  );
   assert.equal((await api(first, "PUT", `/streams/${room}/ban`, { until: Math.floor(Date.now() / 1000) })).status, 400);
 
   const byAddress = `/streams/${watched}/viewers/ban?address=127.0.0.1`;
@@ -203,62 +242,76 @@ extended("bans survive a restart, end by themselves, and need a back end's token
   await assertTold(later(encoder(third, room)), /is banned/);
   assert.equal(await errorAt(third, `/live/${watched}.m3u8`), "StreamDenied");
 
-  await until("the ban to be shortened", async () => (await api(first, "PUT", byAddress, { until: Date.now() + 2000 })).status === 200);
+  await until(
+    "the ban to be shortened",
+    async () => (await api(first, "PUT", byAddress, { until: Date.now() + 2000 })).status === 200,
+  );
   await isLive(third, watched);
   assert.equal((await api(third, "GET", byAddress)).status, 404);
 });
 
-extended("a minute of hls.js asks once, and WHEP and WHIP are asked about and banned", shared, async ({ room, later }) => {
-  const [first, second] = shared.cluster.all;
-  const chromium = later(await Browser.lightChromium());
-  const balancer = later(await Balancer.start(shared.cluster.all));
-  balancer.prefer(second);
-  await goOnAir(first, room, later);
-  // Before that the node answers 503, and the balancer tries another, which would ask too.
-  await until("a playlist", async () => (await fetch(`${second.http}/live/${room}.m3u8`)).ok);
+extended(
+  "a minute of hls.js asks once, and WHEP and WHIP are asked about and banned",
+  shared,
+  async ({ room, later }) => {
+    const [first, second] = shared.cluster.all;
+    const chromium = later(await Browser.lightChromium());
+    const balancer = later(await Balancer.start(shared.cluster.all));
+    balancer.prefer(second);
+    await goOnAir(first, room, later);
+    // Before that the node answers 503, and the balancer tries another, which would ask too.
+    await until("a playlist", async () => (await fetch(`${second.http}/live/${room}.m3u8`)).ok);
 
-  const page = await chromium.open(`${balancer.http}/healthz`);
-  await page.addScriptTag({ path: `${ROOT}/tests/node_modules/hls.js/dist/hls.min.js` });
-  await page.evaluate((url) => {
-    const video = Object.assign(document.body.appendChild(document.createElement("video")), { autoplay: true, muted: true });
-    const hls = new window.Hls({ lowLatencyMode: true });
-    hls.loadSource(url);
-    hls.attachMedia(video);
-  }, `/live/${room}.m3u8?user=hls`);
+    const page = await chromium.open(`${balancer.http}/healthz`);
+    await page.addScriptTag({ path: `${ROOT}/tests/node_modules/hls.js/dist/hls.min.js` });
+    await page.evaluate((url) => {
+      const video = Object.assign(document.body.appendChild(document.createElement("video")), {
+        autoplay: true,
+        muted: true,
+      });
+      const hls = new window.Hls({ lowLatencyMode: true });
+      hls.loadSource(url);
+      hls.attachMedia(video);
+    }, `/live/${room}.m3u8?user=hls`);
 
-  const whep = (query) => Viewer.start(chromium, `${second.http}/whep/live/${room}?${query}`);
-  assert.equal((await whep("refuse=unpaid")).answer.name, "CallbackRefused");
-  const viewer = await whep("user=eve");
-  await viewer.seesAndHears();
-  await api(balancer, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
-  await viewer.isOver();
-  assert.equal((await whep("user=eve")).answer.name, "StreamDenied");
+    const whep = (query) => Viewer.start(chromium, `${second.http}/whep/live/${room}?${query}`);
+    assert.equal((await whep("refuse=unpaid")).answer.name, "CallbackRefused");
+    const viewer = await whep("user=eve");
+    await viewer.seesAndHears();
+    await api(balancer, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
+    await viewer.isOver();
+    assert.equal((await whep("user=eve")).answer.name, "StreamDenied");
 
-  const whip = (query) => page.evaluate(async (url) => {
-    const peer = new RTCPeerConnection();
-    peer.addTransceiver("audio", { direction: "sendonly" });
-    await peer.setLocalDescription();
-    const headers = { "content-type": "application/sdp" };
-    const answer = await fetch(url, { method: "POST", headers, body: peer.localDescription.sdp });
-    return answer.ok ? answer.headers.get("location") : (await answer.json()).name;
-  }, `/whip/live/whip-${room}?${query}`);
-  assert.equal(await whip("refuse=unpaid"), "CallbackRefused");
-  const resource = new URL(await whip("user=ada"), second.http);
-  await api(balancer, "PUT", `/streams/whip-${room}/ban`);
-  await until("the WHIP session to end", async () => (await fetch(resource)).status === 404, 20_000);
-  assert.equal(await whip("user=ada"), "StreamDenied");
+    const whip = (query) =>
+      page.evaluate(async (url) => {
+        const peer = new RTCPeerConnection();
+        peer.addTransceiver("audio", { direction: "sendonly" });
+        await peer.setLocalDescription();
+        const headers = { "content-type": "application/sdp" };
+        const answer = await fetch(url, { method: "POST", headers, body: peer.localDescription.sdp });
+        return answer.ok ? answer.headers.get("location") : (await answer.json()).name;
+      }, `/whip/live/whip-${room}?${query}`);
+    assert.equal(await whip("refuse=unpaid"), "CallbackRefused");
+    const resource = new URL(await whip("user=ada"), second.http);
+    await api(balancer, "PUT", `/streams/whip-${room}/ban`);
+    await until("the WHIP session to end", async () => (await fetch(resource)).status === 404, 20_000);
+    assert.equal(await whip("user=ada"), "StreamDenied");
 
-  const played = () => page.$eval("video", ({ played }) => (played.length ? played.end(played.length - 1) - played.start(0) : 0));
-  await until("a minute to be played", async () => (await played()) >= 60);
-  assert.equal(questions(({ stream, query }) => stream === room && query === "user=hls").length, 1);
-});
+    const played = () =>
+      page.$eval("video", ({ played }) => (played.length ? played.end(played.length - 1) - played.start(0) : 0));
+    await until("a minute to be played", async () => (await played()) >= 60);
+    assert.equal(questions(({ stream, query }) => stream === room && query === "user=hls").length, 1);
+  },
+);
 
 extended("the examples of the manual admit, disconnect and ban", {}, async ({ later }) => {
   const port = `${await freeBase()}`;
   const blocks = (language) => codeBlocks("docs/streaming/control.md", language).join("").replace("3001", port);
   const node = await StoaNode.start({ dev: true, config: blocks("toml") });
   later({ close: () => node.stop() });
-  later(daemon([process.execPath, "--input-type=module", "--eval", blocks("js")], { stdio: ["ignore", "pipe", "pipe"] }));
+  later(
+    daemon([process.execPath, "--input-type=module", "--eval", blocks("js")], { stdio: ["ignore", "pipe", "pipe"] }),
+  );
   await until("the back end to listen", () => fetch(`http://127.0.0.1:${port}/`, { method: "POST", body: "{}" }));
 
   const publisher = later(encoder(node, "k3y-of-ada"));

@@ -40,13 +40,17 @@ const shared = stage({
   chromium: true,
   node: async (shared) => {
     shared.backend = await Backend.start(decide);
-    return { config: liveSection() + section({ before: [{ url: shared.backend.url, kinds: ["play"], timeout_ms: 5000 }] }) };
+    return {
+      config: liveSection() + section({ before: [{ url: shared.backend.url, kinds: ["play"], timeout_ms: 5000 }] }),
+    };
   },
 });
 after(() => shared.backend?.close());
 
 function signed(stream, { key = PLAY_KEY, expiry = "7FFFFFFF", ...more } = {}) {
-  const txSecret = createHash("md5").update(key + stream + expiry).digest("hex");
+  const txSecret = createHash("md5")
+    .update(key + stream + expiry)
+    .digest("hex");
   return new URLSearchParams({ txSecret, txTime: expiry, ...more });
 }
 
@@ -112,12 +116,19 @@ async function newestSegment(url) {
   assert.equal(answer.status, 200, `${url}: ${text.slice(0, 200)}`);
   if (!text.startsWith("#EXTM3U")) return url;
 
-  return newestSegment(new URL(text.split("\n").findLast((line) => line && !line.startsWith("#")), url));
+  return newestSegment(
+    new URL(
+      text.split("\n").findLast((line) => line && !line.startsWith("#")),
+      url,
+    ),
+  );
 }
 
 /** A lower edge with two upstreams and two viewers. `goOn` asserts that those still play what the node has. */
 async function failoverStage(stream, later) {
-  const [first, second] = await Promise.all(["first", "second"].map(async (name) => later(await edgeOf([shared.node], name))));
+  const [first, second] = await Promise.all(
+    ["first", "second"].map(async (name) => later(await edgeOf([shared.node], name))),
+  );
   const lower = later(await edgeOf([first, second], "lower"));
   await goOnAir(shared.node, stream, later);
   const reference = await later(new Player(flv(shared.node, stream))).plays(1);
@@ -140,77 +151,105 @@ async function runEdge(config, args, env) {
   return { status, printed: stdout + stderr };
 }
 
-scenario("the second tier plays every protocol from one copy, and the node counts its viewers", shared, async ({ room, later }) => {
-  const { node, chromium } = shared;
-  const { upper, lower } = await twoTiers(node, later);
-  assert.equal(await errorAt(flv(lower, room)), "StreamNotFound");
-  const encoder = await goOnAir(node, room, later);
-  assert.equal(await metric(node, "stoa_edge_copies"), 0, "nothing is pulled without a viewer");
+scenario(
+  "the second tier plays every protocol from one copy, and the node counts its viewers",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const { upper, lower } = await twoTiers(node, later);
+    assert.equal(await errorAt(flv(lower, room)), "StreamNotFound");
+    const encoder = await goOnAir(node, room, later);
+    assert.equal(await metric(node, "stoa_edge_copies"), 0, "nothing is pulled without a viewer");
 
-  await becomes("the stream's status at the edge", () => statusOf(flv(lower, room)), 200);
-  const players = [flv(upper, room), flv(lower, room), rtmp(lower, room), hls(lower, room)].map((url) => later(new Player(url)));
-  const viewer = later(await Viewer.start(chromium, whep(lower, room)));
-  await Promise.all([viewer.seesAndHears(), ...players.map((player) => player.plays())]);
-  assert.deepEqual(await metrics([node, upper, lower], "stoa_edge_copies"), [1, 1, 0]);
-  assert.deepEqual(await metrics([node, upper, lower], "stoa_edge_links"), [1, 1, 0]);
-  assert.deepEqual(await metrics([upper, lower], "stoa_live_remote_streams"), [1, 1]);
+    await becomes("the stream's status at the edge", () => statusOf(flv(lower, room)), 200);
+    const players = [flv(upper, room), flv(lower, room), rtmp(lower, room), hls(lower, room)].map((url) =>
+      later(new Player(url)),
+    );
+    const viewer = later(await Viewer.start(chromium, whep(lower, room)));
+    await Promise.all([viewer.seesAndHears(), ...players.map((player) => player.plays())]);
+    assert.deepEqual(await metrics([node, upper, lower], "stoa_edge_copies"), [1, 1, 0]);
+    assert.deepEqual(await metrics([node, upper, lower], "stoa_edge_links"), [1, 1, 0]);
+    assert.deepEqual(await metrics([upper, lower], "stoa_live_remote_streams"), [1, 1]);
 
-  const byProtocol = async () => (await api(node, "GET", `/streams/${room}`)).viewersByProtocol;
-  await becomes("the viewers", byProtocol, { flv: 2, rtmp: 1, hls: 1, whep: 1 });
-  const { edges, unreachedNodes } = await api(node, "GET", "/edges");
-  edges.sort((a, b) => a.tier - b.tier);
-  assert.deepEqual(unreachedNodes, []);
-  assert.deepEqual(edges.map(({ id, version, node, ...rest }) => rest), [
-    { name: "upper", tier: 1, draining: false, streams: 1, viewers: 1 },
-    { name: "lower", tier: 2, draining: false, streams: 1, viewers: 4, upstream: edges[0].id },
-  ]);
+    const byProtocol = async () => (await api(node, "GET", `/streams/${room}`)).viewersByProtocol;
+    await becomes("the viewers", byProtocol, { flv: 2, rtmp: 1, hls: 1, whep: 1 });
+    const { edges, unreachedNodes } = await api(node, "GET", "/edges");
+    edges.sort((a, b) => a.tier - b.tier);
+    assert.deepEqual(unreachedNodes, []);
+    assert.deepEqual(
+      edges.map(({ id, version, node, ...rest }) => rest),
+      [
+        { name: "upper", tier: 1, draining: false, streams: 1, viewers: 1 },
+        { name: "lower", tier: 2, draining: false, streams: 1, viewers: 4, upstream: edges[0].id },
+      ],
+    );
 
-  const { pathname, search } = await newestSegment(hls(lower, room));
-  const [atNode, atEdge] = await Promise.all([node, lower].map(async ({ http }) => (await fetch(http + pathname + search)).arrayBuffer()));
-  assert.deepEqual(atEdge, atNode, "a segment has one name everywhere");
-  assert.equal(await errorAt(lower.http + pathname), "StreamDenied", "a cached segment needs a signature too");
+    const { pathname, search } = await newestSegment(hls(lower, room));
+    const [atNode, atEdge] = await Promise.all(
+      [node, lower].map(async ({ http }) => (await fetch(http + pathname + search)).arrayBuffer()),
+    );
+    assert.deepEqual(atEdge, atNode, "a segment has one name everywhere");
+    assert.equal(await errorAt(lower.http + pathname), "StreamDenied", "a cached segment needs a signature too");
 
-  await encoder.close("SIGTERM");
-  await within("the stream's end to reach the second tier", players[1].ended);
-  assert.deepEqual(await readdir(lower.data), [], "an edge writes no file");
-});
+    await encoder.close("SIGTERM");
+    await within("the stream's end to reach the second tier", players[1].ended);
+    assert.deepEqual(await readdir(lower.data), [], "an edge writes no file");
+  },
+);
 
-scenario("an edge honours signatures, the back end's answers, disconnections and bans", shared, async ({ room, later }) => {
-  const { node, chromium, backend } = shared;
-  const { lower } = await twoTiers(node, later);
-  await goOnAir(node, room, later);
-  const watch = (stream, query) => later(new Player(flv(lower, stream, query))).plays(1);
-  const [ada, eve, bob] = await Promise.all([watch(room, { user: "ada" }), watch(room, { user: "eve" }), watch("alias", { as: room })]);
+scenario(
+  "an edge honours signatures, the back end's answers, disconnections and bans",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium, backend } = shared;
+    const { lower } = await twoTiers(node, later);
+    await goOnAir(node, room, later);
+    const watch = (stream, query) => later(new Player(flv(lower, stream, query))).plays(1);
+    const [ada, eve, bob] = await Promise.all([
+      watch(room, { user: "ada" }),
+      watch(room, { user: "eve" }),
+      watch("alias", { as: room }),
+    ]);
 
-  for (const url of [flv, hls]) {
-    assert.equal(await errorAt(unsigned(url(lower, room))), "StreamDenied");
-    assert.equal(await errorAt(url(lower, room, { key: "another" })), "StreamDenied");
-    assert.equal(await errorAt(url(lower, room, { expiry: "60000000" })), "StreamDenied");
-    assert.equal(await errorAt(url(lower, room, { refuse: "unpaid" }), "127.0.0.2"), "CallbackRefused");
-  }
-  const refused = backend.calls.filter(({ stream, query }) => stream === room && query === "refuse=unpaid");
-  assert.deepEqual(refused.map(({ protocol, address }) => `${protocol} ${address}`), ["flv 127.0.0.2", "hls 127.0.0.2"]);
+    for (const url of [flv, hls]) {
+      assert.equal(await errorAt(unsigned(url(lower, room))), "StreamDenied");
+      assert.equal(await errorAt(url(lower, room, { key: "another" })), "StreamDenied");
+      assert.equal(await errorAt(url(lower, room, { expiry: "60000000" })), "StreamDenied");
+      assert.equal(await errorAt(url(lower, room, { refuse: "unpaid" }), "127.0.0.2"), "CallbackRefused");
+    }
+    const refused = backend.calls.filter(({ stream, query }) => stream === room && query === "refuse=unpaid");
+    assert.deepEqual(
+      refused.map(({ protocol, address }) => `${protocol} ${address}`),
+      ["flv 127.0.0.2", "hls 127.0.0.2"],
+    );
 
-  assert.notEqual((await probe(rtmp(lower, room, { key: "another" }))).code, 0);
-  assert.match((await probe(rtmp(lower, room, { refuse: "unpaid" }))).log.join("\n"), /unpaid/);
-  assert.equal(later(await Viewer.start(chromium, whep(lower, room, { key: "another" }))).answer.name, "StreamDenied");
+    assert.notEqual((await probe(rtmp(lower, room, { key: "another" }))).code, 0);
+    assert.match((await probe(rtmp(lower, room, { refuse: "unpaid" }))).log.join("\n"), /unpaid/);
+    assert.equal(
+      later(await Viewer.start(chromium, whep(lower, room, { key: "another" }))).answer.name,
+      "StreamDenied",
+    );
 
-  await api(node, "DELETE", `/streams/${room}/viewers?viewer=ada`);
-  await api(node, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
-  await within("two viewers to be disconnected", Promise.all([ada.ended, eve.ended]));
-  await bob.plays();
-  assert.equal(await errorAt(flv(lower, room, { user: "ada" })), undefined);
-  assert.equal(await errorAt(hls(lower, room, { user: "eve" })), "StreamDenied");
+    await api(node, "DELETE", `/streams/${room}/viewers?viewer=ada`);
+    await api(node, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
+    await within("two viewers to be disconnected", Promise.all([ada.ended, eve.ended]));
+    await bob.plays();
+    assert.equal(await errorAt(flv(lower, room, { user: "ada" })), undefined);
+    assert.equal(await errorAt(hls(lower, room, { user: "eve" })), "StreamDenied");
 
-  await api(node, "DELETE", `/streams/${room}/viewers/ban?viewer=eve`);
-  await becomes("the end of the ban", () => statusOf(flv(lower, room, { user: "eve" })), 200);
-});
+    await api(node, "DELETE", `/streams/${room}/viewers/ban?viewer=eve`);
+    await becomes("the end of the ban", () => statusOf(flv(lower, room, { user: "eve" })), 200);
+  },
+);
 
 scenario("an edge takes no publisher and has no API, and its key opens none", shared, async ({ room, later }) => {
   const edge = later(await edgeOf([shared.node]));
   const bearer = (credential) => ({ headers: { authorization: `Bearer ${credential}` } });
 
-  assert.notEqual(await within("the encoder's refusal", later(push(unsigned(rtmp(edge, room)), UNIQUE_FRAMES)).ended), 0);
+  assert.notEqual(
+    await within("the encoder's refusal", later(push(unsigned(rtmp(edge, room)), UNIQUE_FRAMES)).ended),
+    0,
+  );
   assert.equal(await statusOf(`${edge.http}/whip/live/${room}`, { method: "POST" }), 404);
   assert.equal(await statusOf(`${edge.http}/metrics`, { headers: { "x-forwarded-for": "192.0.2.7" } }), 404);
 
@@ -227,218 +266,278 @@ scenario("an edge takes no publisher and has no API, and its key opens none", sh
   assert.deepEqual(await readiness(edge, stranger), [200, 503]);
 });
 
-scenario("viewers stay connected when the upper edge is killed, and see no frame twice or damaged", shared, async ({ room, later }) => {
-  const { first, second, lower, goOn } = await failoverStage(room, later);
+scenario(
+  "viewers stay connected when the upper edge is killed, and see no frame twice or damaged",
+  shared,
+  async ({ room, later }) => {
+    const { first, second, lower, goOn } = await failoverStage(room, later);
 
-  await first.end("SIGKILL");
-  await goOn(second);
-  assert.equal(await metric(lower, "stoa_edge_failovers_total"), 1);
-  await becomes("the edges", async () => (await api(shared.node, "GET", "/edges")).edges.map(({ name }) => name).sort(), ["lower", "second"]);
-  await becomes("the viewers", async () => (await api(shared.node, "GET", `/streams/${room}`)).viewers, 3);
-});
+    await first.end("SIGKILL");
+    await goOn(second);
+    assert.equal(await metric(lower, "stoa_edge_failovers_total"), 1);
+    await becomes(
+      "the edges",
+      async () => (await api(shared.node, "GET", "/edges")).edges.map(({ name }) => name).sort(),
+      ["lower", "second"],
+    );
+    await becomes("the viewers", async () => (await api(shared.node, "GET", `/streams/${room}`)).viewers, 3);
+  },
+);
 
-scenario("the manual's configuration is valid, and a key that an edge does not read is refused by name", shared, async () => {
-  const example = codeBlocks("docs/streaming/edges.md", "toml").find((block) => block.includes("[edge]"));
-  const valid = example.replace("THE KEY", EDGE_KEY).replaceAll(/https:[^"]+/g, (url) => `${shared.node.http}/${new URL(url).host}`);
-  const checked = await runEdge(valid, ["--check"]);
-  assert.equal(checked.status, 0, checked.printed);
+scenario(
+  "the manual's configuration is valid, and a key that an edge does not read is refused by name",
+  shared,
+  async () => {
+    const example = codeBlocks("docs/streaming/edges.md", "toml").find((block) => block.includes("[edge]"));
+    const valid = example
+      .replace("THE KEY", EDGE_KEY)
+      .replaceAll(/https:[^"]+/g, (url) => `${shared.node.http}/${new URL(url).host}`);
+    const checked = await runEdge(valid, ["--check"]);
+    assert.equal(checked.status, 0, checked.printed);
 
-  for (const [name, config, env] of [
-    ["chat", `${valid}[chat]\nsign_up = true`],
-    ["live.play", `${valid}[live.play]\nopen = true`],
-    ["live.hls_window_s", valid, { STOA_LIVE__HLS_WINDOW_S: "30" }],
-    ["keys", valid, WITH_KEY],
-    ["colour", `${valid}colour = "red"`],
-    ["edge.key", valid.replace(/^key.*/m, "")],
-    ["edge.upstreams", valid.replace(/^upstreams.*/m, "")],
-  ]) {
-    const { status, printed } = await runEdge(config, ["--check"], env);
-    assert.equal(status, INVALID_CONFIGURATION, `${name}: ${printed}`);
-    assert.ok(printed.toLowerCase().includes(name), `${name}: ${printed}`);
-  }
-});
+    for (const [name, config, env] of [
+      ["chat", `${valid}[chat]\nsign_up = true`],
+      ["live.play", `${valid}[live.play]\nopen = true`],
+      ["live.hls_window_s", valid, { STOA_LIVE__HLS_WINDOW_S: "30" }],
+      ["keys", valid, WITH_KEY],
+      ["colour", `${valid}colour = "red"`],
+      ["edge.key", valid.replace(/^key.*/m, "")],
+      ["edge.upstreams", valid.replace(/^upstreams.*/m, "")],
+    ]) {
+      const { status, printed } = await runEdge(config, ["--check"], env);
+      assert.equal(status, INVALID_CONFIGURATION, `${name}: ${printed}`);
+      assert.ok(printed.toLowerCase().includes(name), `${name}: ${printed}`);
+    }
+  },
+);
 
-extended("an edge leaves a frozen upstream, learns of a ban that it missed, and returns", shared, async ({ room, later }) => {
-  const { first, second, lower, goOn } = await failoverStage(room, later);
-  const eve = await later(new Player(flv(lower, room, { user: "eve" }))).plays();
-  const viewer = later(await Viewer.start(shared.chromium, whep(lower, room)));
-  await viewer.seesAndHears();
+extended(
+  "an edge leaves a frozen upstream, learns of a ban that it missed, and returns",
+  shared,
+  async ({ room, later }) => {
+    const { first, second, lower, goOn } = await failoverStage(room, later);
+    const eve = await later(new Player(flv(lower, room, { user: "eve" }))).plays();
+    const viewer = later(await Viewer.start(shared.chromium, whep(lower, room)));
+    await viewer.seesAndHears();
 
-  first.child.kill("SIGSTOP");
-  await api(shared.node, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
-  await goOn(second);
-  await viewer.seesAndHears();
-  await within("the banned viewer to be disconnected", eve.ended);
-  await newestSegment(hls(lower, room));
+    first.child.kill("SIGSTOP");
+    await api(shared.node, "PUT", `/streams/${room}/viewers/ban?viewer=eve`);
+    await goOn(second);
+    await viewer.seesAndHears();
+    await within("the banned viewer to be disconnected", eve.ended);
+    await newestSegment(hls(lower, room));
 
-  first.child.kill("SIGCONT");
-  await becomes("the links", () => metrics([first, second], "stoa_edge_links"), [1, 0]);
-  await goOn(first);
-  assert.equal(await metric(second, "stoa_edge_copies"), 0);
-});
+    first.child.kill("SIGCONT");
+    await becomes("the links", () => metrics([first, second], "stoa_edge_links"), [1, 0]);
+    await goOn(first);
+    assert.equal(await metric(second, "stoa_edge_copies"), 0);
+  },
+);
 
-extended("a draining edge sends edges away, and serves its own viewers until they leave", shared, async ({ room, later }) => {
-  const { first, second, goOn } = await failoverStage(room, later);
-  const player = await later(new Player(flv(first, room))).plays();
-  const exited = once(first.child, "exit");
+extended(
+  "a draining edge sends edges away, and serves its own viewers until they leave",
+  shared,
+  async ({ room, later }) => {
+    const { first, second, goOn } = await failoverStage(room, later);
+    const player = await later(new Player(flv(first, room))).plays();
+    const exited = once(first.child, "exit");
 
-  first.child.kill("SIGTERM");
-  await becomes("the readiness", () => readiness(first), [503]);
-  await goOn(second);
-  await player.plays();
-  const { edges } = await api(shared.node, "GET", "/edges");
-  assert.deepEqual(edges.filter(({ draining }) => draining).map(({ name }) => name), ["first"]);
+    first.child.kill("SIGTERM");
+    await becomes("the readiness", () => readiness(first), [503]);
+    await goOn(second);
+    await player.plays();
+    const { edges } = await api(shared.node, "GET", "/edges");
+    assert.deepEqual(
+      edges.filter(({ draining }) => draining).map(({ name }) => name),
+      ["first"],
+    );
 
-  await player.close();
-  assert.deepEqual(await within("the edge to exit", exited), [0, null]);
+    await player.close();
+    assert.deepEqual(await within("the edge to exit", exited), [0, null]);
 
-  const impatient = later(await edgeOf([shared.node], "impatient", { config: "drain_s = 1" }));
-  await later(new Player(flv(impatient, room))).plays();
-  assert.equal(await within("the end of drain_s", impatient.end("SIGTERM")), 0);
-});
+    const impatient = later(await edgeOf([shared.node], "impatient", { config: "drain_s = 1" }));
+    await later(new Player(flv(impatient, room))).plays();
+    assert.equal(await within("the end of drain_s", impatient.end("SIGTERM")), 0);
+  },
+);
 
-extended("two edges that name each other form no loop, and answer 503 while the node is away", shared, async ({ room, later }) => {
-  const node = await ownNode(later);
-  const base = await freeBase();
-  const upper = later(await edgeOf([`http://127.0.0.1:${base}`, node], "upper"));
-  const lower = later(await edgeOf([upper], "lower", { base }));
-  await goOnAir(node, room, later);
-  const player = later(new Player(flv(lower, room)));
+extended(
+  "two edges that name each other form no loop, and answer 503 while the node is away",
+  shared,
+  async ({ room, later }) => {
+    const node = await ownNode(later);
+    const base = await freeBase();
+    const upper = later(await edgeOf([`http://127.0.0.1:${base}`, node], "upper"));
+    const lower = later(await edgeOf([upper], "lower", { base }));
+    await goOnAir(node, room, later);
+    const player = later(new Player(flv(lower, room)));
 
-  // In these seconds the upper edge tries its first upstream again.
-  await player.plays(12 * UNIQUE_FRAMES.fps);
-  await becomes("the links", () => metrics([node, upper, lower], "stoa_edge_links"), [1, 1, 0]);
-  assert.deepEqual(await metrics([upper, lower], "stoa_edge_failovers_total"), [0, 0]);
+    // In these seconds the upper edge tries its first upstream again.
+    await player.plays(12 * UNIQUE_FRAMES.fps);
+    await becomes("the links", () => metrics([node, upper, lower], "stoa_edge_links"), [1, 1, 0]);
+    assert.deepEqual(await metrics([upper, lower], "stoa_edge_failovers_total"), [0, 0]);
 
-  await node.end("SIGKILL");
-  await within("the stream to end", player.ended);
-  await becomes("the answers", () => Promise.all([flv, hls].map((url) => statusOf(url(lower, room)))), [503, 503]);
-  assert.deepEqual(await readiness(upper, lower), [503, 503]);
-  assert.deepEqual(await metrics([upper, lower], "stoa_edge_linked"), [0, 0]);
+    await node.end("SIGKILL");
+    await within("the stream to end", player.ended);
+    await becomes("the answers", () => Promise.all([flv, hls].map((url) => statusOf(url(lower, room)))), [503, 503]);
+    assert.deepEqual(await readiness(upper, lower), [503, 503]);
+    assert.deepEqual(await metrics([upper, lower], "stoa_edge_linked"), [0, 0]);
 
-  await node.spawn();
-  await goOnAir(node, room, later);
-  await becomes("the readiness", () => readiness(upper, lower), [200, 200]);
-  await Promise.all([flv, hls].map((url) => later(new Player(url(lower, room))).plays()));
-});
+    await node.spawn();
+    await goOnAir(node, room, later);
+    await becomes("the readiness", () => readiness(upper, lower), [200, 200]);
+    await Promise.all([flv, hls].map((url) => later(new Player(url(lower, room))).plays()));
+  },
+);
 
-extended("an edge that starts before its upstream answers 503, and then knows the earlier bans", shared, async ({ room, later }) => {
-  const base = await freeBase();
-  await goOnAir(shared.node, room, later);
-  await api(shared.node, "PUT", `/streams/${room}/viewers/ban?address=127.0.0.2`);
-  const lower = later(await edgeOf([`http://127.0.0.1:${base}`], "lower", { ready: false }));
-  for (const url of [`${lower.http}/readyz`, flv(lower, room), hls(lower, room)]) assert.equal(await statusOf(url), 503, url);
+extended(
+  "an edge that starts before its upstream answers 503, and then knows the earlier bans",
+  shared,
+  async ({ room, later }) => {
+    const base = await freeBase();
+    await goOnAir(shared.node, room, later);
+    await api(shared.node, "PUT", `/streams/${room}/viewers/ban?address=127.0.0.2`);
+    const lower = later(await edgeOf([`http://127.0.0.1:${base}`], "lower", { ready: false }));
+    for (const url of [`${lower.http}/readyz`, flv(lower, room), hls(lower, room)])
+      assert.equal(await statusOf(url), 503, url);
 
-  later(await edgeOf([shared.node], "upper", { base }));
-  await becomes("the readiness", () => readiness(lower), [200]);
-  assert.equal(await errorAt(flv(lower, room), "127.0.0.2"), "StreamDenied");
+    later(await edgeOf([shared.node], "upper", { base }));
+    await becomes("the readiness", () => readiness(lower), [200]);
+    assert.equal(await errorAt(flv(lower, room), "127.0.0.2"), "StreamDenied");
 
-  const player = await later(new Player(flv(lower, room, { lifetime: 5 }))).plays(1);
-  await within("the viewer's lifetime to end", player.ended);
-});
+    const player = await later(new Player(flv(lower, room, { lifetime: 5 }))).plays(1);
+    await within("the viewer's lifetime to end", player.ended);
+  },
+);
 
-extended("a reload changes the viewers' key at edges, and shuts an edge of the second tier out", shared, async ({ room, later }) => {
-  const stolenKey = "f".repeat(64);
-  const node = await ownNode(later, liveSection([EDGE_KEY, stolenKey]));
-  const { upper, lower } = await twoTiers(node, later);
-  const stolen = later(await edgeOf([upper, node], "stolen", { key: stolenKey }));
-  await goOnAir(node, room, later);
-  const [staying, leaving] = await Promise.all([lower, stolen].map((edge) => later(new Player(flv(edge, room))).plays()));
+extended(
+  "a reload changes the viewers' key at edges, and shuts an edge of the second tier out",
+  shared,
+  async ({ room, later }) => {
+    const stolenKey = "f".repeat(64);
+    const node = await ownNode(later, liveSection([EDGE_KEY, stolenKey]));
+    const { upper, lower } = await twoTiers(node, later);
+    const stolen = later(await edgeOf([upper, node], "stolen", { key: stolenKey }));
+    await goOnAir(node, room, later);
+    const [staying, leaving] = await Promise.all(
+      [lower, stolen].map((edge) => later(new Player(flv(edge, room))).plays()),
+    );
 
-  await configure(node, liveSection([EDGE_KEY], "renewed"), {});
-  await within("the stolen edge's stream to end", leaving.ended);
-  await staying.plays();
-  assert.deepEqual(await readiness(lower, stolen), [200, 503]);
-  assert.deepEqual(await metrics([node, upper], "stoa_edge_copies"), [1, 1]);
-  assert.equal(await errorAt(flv(lower, room)), "StreamDenied");
-  assert.equal(await errorAt(flv(lower, room, { key: "renewed" })), undefined);
+    await configure(node, liveSection([EDGE_KEY], "renewed"), {});
+    await within("the stolen edge's stream to end", leaving.ended);
+    await staying.plays();
+    assert.deepEqual(await readiness(lower, stolen), [200, 503]);
+    assert.deepEqual(await metrics([node, upper], "stoa_edge_copies"), [1, 1]);
+    assert.equal(await errorAt(flv(lower, room)), "StreamDenied");
+    assert.equal(await errorAt(flv(lower, room, { key: "renewed" })), undefined);
 
-  await configure(node, liveSection([]), {});
-  await within("the other edges' stream to end", staying.ended);
-  await becomes("the edges", async () => (await api(node, "GET", "/edges")).edges, []);
-});
+    await configure(node, liveSection([]), {});
+    await within("the other edges' stream to end", staying.ended);
+    await becomes("the edges", async () => (await api(node, "GET", "/edges")).edges, []);
+  },
+);
 
-extended("an edge serves HTTPS and RTMPS, verifies its upstream, and reads a renewed certificate", shared, async ({ room, later }) => {
-  const identity = selfSigned(shared.node.data, "first");
-  const renewed = selfSigned(shared.node.data, "second");
-  const port = await freeBase();
-  const secure = { http: `https://127.0.0.1:${port}` };
-  const config = `[tls]\ncertificate = "${identity.certificate}"\nkey = "${identity.key}"\nbind = "127.0.0.1"\nport = ${port}\n`;
-  const upper = later(await edgeOf([shared.node], "upper", { config }));
-  const doubting = later(await edgeOf([secure], "doubting", { ready: false }));
-  const lower = later(await edgeOf([secure], "lower", { env: { SSL_CERT_FILE: identity.certificate } }));
-  await goOnAir(shared.node, room, later);
+extended(
+  "an edge serves HTTPS and RTMPS, verifies its upstream, and reads a renewed certificate",
+  shared,
+  async ({ room, later }) => {
+    const identity = selfSigned(shared.node.data, "first");
+    const renewed = selfSigned(shared.node.data, "second");
+    const port = await freeBase();
+    const secure = { http: `https://127.0.0.1:${port}` };
+    const config = `[tls]\ncertificate = "${identity.certificate}"\nkey = "${identity.key}"\nbind = "127.0.0.1"\nport = ${port}\n`;
+    const upper = later(await edgeOf([shared.node], "upper", { config }));
+    const doubting = later(await edgeOf([secure], "doubting", { ready: false }));
+    const lower = later(await edgeOf([secure], "lower", { env: { SSL_CERT_FILE: identity.certificate } }));
+    await goOnAir(shared.node, room, later);
 
-  const rtmps = `rtmps://127.0.0.1:${upper.base + 10}/live/${room}?${signed(room)}`;
-  const urls = [flv(lower, room), hls(lower, room), flv(secure, room), rtmps];
-  const [player] = await Promise.all(urls.map((url) => later(new Player(url)).plays()));
-  assert.equal((await later(new HttpsClient(port, identity.pem)).ask("/metrics")).status, 404);
-  assert.deepEqual(await readiness(doubting), [503]);
-  assert.match(doubting.tail(), /certificate/i);
+    const rtmps = `rtmps://127.0.0.1:${upper.base + 10}/live/${room}?${signed(room)}`;
+    const urls = [flv(lower, room), hls(lower, room), flv(secure, room), rtmps];
+    const [player] = await Promise.all(urls.map((url) => later(new Player(url)).plays()));
+    assert.equal((await later(new HttpsClient(port, identity.pem)).ask("/metrics")).status, 404);
+    assert.deepEqual(await readiness(doubting), [503]);
+    assert.match(doubting.tail(), /certificate/i);
 
-  await copyFile(renewed.key, identity.key);
-  await copyFile(renewed.certificate, identity.certificate);
-  await until("the new certificate", () => new HttpsClient(port, renewed.pem).certificate());
-  await player.plays();
-});
+    await copyFile(renewed.key, identity.key);
+    await copyFile(renewed.certificate, identity.certificate);
+    await until("the new certificate", () => new HttpsClient(port, renewed.pem).certificate());
+    await player.plays();
+  },
+);
 
-scenario("viewers at an edge go on when the publisher moves among three nodes, and when the edge's node dies", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ sections: liveSection() })));
-  const [first, second, third] = cluster.all;
-  const edge = later(await edgeOf([second, first]));
-  const listed = async () => {
-    const { edges, unreachedNodes } = await api(third, "GET", "/edges");
-    return { nodes: edges.map(({ node }) => node), unreachedNodes };
-  };
+scenario(
+  "viewers at an edge go on when the publisher moves among three nodes, and when the edge's node dies",
+  shared,
+  async ({ room, later }) => {
+    const cluster = later(await Cluster.start(3, () => ({ sections: liveSection() })));
+    const [first, second, third] = cluster.all;
+    const edge = later(await edgeOf([second, first]));
+    const listed = async () => {
+      const { edges, unreachedNodes } = await api(third, "GET", "/edges");
+      return { nodes: edges.map(({ node }) => node), unreachedNodes };
+    };
 
-  const encoder = await goOnAir(first, room, later);
-  await becomes("the stream's status at the edge", () => statusOf(flv(edge, room)), 200);
-  const player = await later(new Player(flv(edge, room))).plays();
-  await becomes("the viewers", async () => (await api(third, "GET", `/streams/${room}`)).viewers, 1);
-  assert.deepEqual(await listed(), { nodes: [2], unreachedNodes: [] });
-  await newestSegment(hls(edge, room));
+    const encoder = await goOnAir(first, room, later);
+    await becomes("the stream's status at the edge", () => statusOf(flv(edge, room)), 200);
+    const player = await later(new Player(flv(edge, room))).plays();
+    await becomes("the viewers", async () => (await api(third, "GET", `/streams/${room}`)).viewers, 1);
+    assert.deepEqual(await listed(), { nodes: [2], unreachedNodes: [] });
+    await newestSegment(hls(edge, room));
 
-  await encoder.close("SIGKILL");
-  later(push(unsigned(rtmp(third, room)), UNIQUE_FRAMES));
-  await becomes("the origin", async () => (await api(second, "GET", `/streams/${room}`)).node, 3);
-  await player.plays(60);
-  const byHls = await later(new Player(hls(edge, room))).plays();
+    await encoder.close("SIGKILL");
+    later(push(unsigned(rtmp(third, room)), UNIQUE_FRAMES));
+    await becomes("the origin", async () => (await api(second, "GET", `/streams/${room}`)).node, 3);
+    await player.plays(60);
+    const byHls = await later(new Player(hls(edge, room))).plays();
 
-  await second.end("SIGKILL");
-  await becomes("the edge's node", listed, { nodes: [1], unreachedNodes: [2] });
-  await Promise.all([player.plays(60), byHls.plays(60)]);
+    await second.end("SIGKILL");
+    await becomes("the edge's node", listed, { nodes: [1], unreachedNodes: [2] });
+    await Promise.all([player.plays(60), byHls.plays(60)]);
 
-  await third.end("SIGKILL");
-  await until("the edge to learn of the lost quorum", () => edge.log.some((line) => line.includes(first.http) && line.includes("not ready")));
-  assert.deepEqual(await readiness(edge), [200], "an upstream that is not ready is better than none");
-});
+    await third.end("SIGKILL");
+    await until("the edge to learn of the lost quorum", () =>
+      edge.log.some((line) => line.includes(first.http) && line.includes("not ready")),
+    );
+    assert.deepEqual(await readiness(edge), [200], "an upstream that is not ready is better than none");
+  },
+);
 
-extended("the second tier serves renditions and captions, also under the back end's alias", shared, async ({ room, later }) => {
-  const { lower } = await twoTiers(shared.node, later);
-  await goOnAir(shared.node, room, later, { size: "854x480", fps: 10 });
+extended(
+  "the second tier serves renditions and captions, also under the back end's alias",
+  shared,
+  async ({ room, later }) => {
+    const { lower } = await twoTiers(shared.node, later);
+    await goOnAir(shared.node, room, later, { size: "854x480", fps: 10 });
 
-  await until("a rendition to be listed", async () => (await (await fetch(file(lower, room, "/all.m3u8"))).text()).includes("360/index.m3u8"));
-  const rendition = file(lower, room, "/360/index.m3u8");
-  await later(new Player(rendition)).plays();
-  assert.equal((await probe(rendition, 1)).streams.find(({ height }) => height).height, 360);
-  assert.equal(await statusOf(file(lower, room, "/captions/index.m3u8")), 200);
-  assert.match((await newestSegment(file(lower, "alias", "/all.m3u8", { as: room }))).pathname, /^\/live\/alias\//);
-});
+    await until("a rendition to be listed", async () =>
+      (await (await fetch(file(lower, room, "/all.m3u8"))).text()).includes("360/index.m3u8"),
+    );
+    const rendition = file(lower, room, "/360/index.m3u8");
+    await later(new Player(rendition)).plays();
+    assert.equal((await probe(rendition, 1)).streams.find(({ height }) => height).height, 360);
+    assert.equal(await statusOf(file(lower, room, "/captions/index.m3u8")), 200);
+    assert.match((await newestSegment(file(lower, "alias", "/all.m3u8", { as: room }))).pathname, /^\/live\/alias\//);
+  },
+);
 
-extended("an edge keeps its limits, and stops pulling after the last viewer has left", shared, async ({ room, later }) => {
-  const other = `other-${room}`;
-  const edge = later(await edgeOf([shared.node], "small", { config: "[live]\nstreams_max = 1\nviewers_max = 2" }));
-  await Promise.all([room, other].map((stream) => goOnAir(shared.node, stream, later)));
+extended(
+  "an edge keeps its limits, and stops pulling after the last viewer has left",
+  shared,
+  async ({ room, later }) => {
+    const other = `other-${room}`;
+    const edge = later(await edgeOf([shared.node], "small", { config: "[live]\nstreams_max = 1\nviewers_max = 2" }));
+    await Promise.all([room, other].map((stream) => goOnAir(shared.node, stream, later)));
 
-  const first = await later(new Player(flv(edge, room))).plays();
-  assert.equal(await statusOf(flv(edge, other)), 503);
-  const second = await later(new Player(rtmp(edge, room))).plays();
-  assert.equal(await statusOf(flv(edge, room)), 503);
+    const first = await later(new Player(flv(edge, room))).plays();
+    assert.equal(await statusOf(flv(edge, other)), 503);
+    const second = await later(new Player(rtmp(edge, room))).plays();
+    assert.equal(await statusOf(flv(edge, room)), 503);
 
-  await Promise.all([first.close(), second.close()]);
-  await becomes("the copies", () => metric(shared.node, "stoa_edge_copies"), 0);
-  await becomes("the other stream's status", () => statusOf(flv(edge, other)), 200);
-});
+    await Promise.all([first.close(), second.close()]);
+    await becomes("the copies", () => metric(shared.node, "stoa_edge_copies"), 0);
+    await becomes("the other stream's status", () => statusOf(flv(edge, other)), 200);
+  },
+);
 
 extended("a chain behind a development node has at most eight edges", shared, async ({ room, later }) => {
   const node = await StoaNode.start({ dev: true });

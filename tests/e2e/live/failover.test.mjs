@@ -11,7 +11,12 @@ import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
 import { backEnd, Encoder, greenStill, Screen } from "./kit/switching.mjs";
 
-const env = { ...EAGER, ...OPEN_STREAMS, STOA_EGRESS__PRIVATE_NETWORKS: "true", STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" };
+const env = {
+  ...EAGER,
+  ...OPEN_STREAMS,
+  STOA_EGRESS__PRIVATE_NETWORKS: "true",
+  STOA_LIVE__PULL_PRIVATE_NETWORKS: "true",
+};
 const shared = stage({
   node: async (shared) => {
     shared.webhooks = await Webhooks.listen();
@@ -34,51 +39,69 @@ function statusIs(stream, expected) {
 
 /** The events of a stream's sessions. One that is delivered twice has the same id. */
 function events(stream) {
-  const bodies = shared.webhooks.raw.map(({ body }) => JSON.parse(body)).filter(({ session }) => session?.stream === stream);
+  const bodies = shared.webhooks.raw
+    .map(({ body }) => JSON.parse(body))
+    .filter(({ session }) => session?.stream === stream);
   return [...new Map(bodies.map((body) => [body.id, body])).values()];
 }
 
-scenario("a failover that is set and deleted while the stream is live keeps its viewer through backup and slate", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const primary = later(new Encoder(node, room, "red"));
-  await library().ask("PUT", `/v1/streams/${room}/recording`);
-  const slate = await greenSlate();
-  await isLive(node, room);
-  const viewer = later(new Screen(flv(room)));
-  await viewer.shows("red");
+scenario(
+  "a failover that is set and deleted while the stream is live keeps its viewer through backup and slate",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const primary = later(new Encoder(node, room, "red"));
+    await library().ask("PUT", `/v1/streams/${room}/recording`);
+    const slate = await greenSlate();
+    await isLive(node, room);
+    const viewer = later(new Screen(flv(room)));
+    await viewer.shows("red");
 
-  const set = await library().ask("PUT", path(room), { slate });
-  assert.deepEqual(set, { ...set, stream: room, backup: true, slate, after: 1, maxDuration: 600, onStop: "end", switchBackAfter: 10 });
-  const backup = later(new Encoder(node, `${room}?backup=1`, "blue"));
-  await statusIs(room, { onAir: "primary", encoders: ["primary", "backup"] });
-  assert.ok(primary.isRunning);
-  assert.deepEqual((await ask(node, "GET", "/v1/streams")).body.lives.map(({ stream }) => stream), [room]);
-  assert.equal((await fetch(flv(`${room}~backup`))).ok, false);
+    const set = await library().ask("PUT", path(room), { slate });
+    assert.deepEqual(set, {
+      ...set,
+      stream: room,
+      backup: true,
+      slate,
+      after: 1,
+      maxDuration: 600,
+      onStop: "end",
+      switchBackAfter: 10,
+    });
+    const backup = later(new Encoder(node, `${room}?backup=1`, "blue"));
+    await statusIs(room, { onAir: "primary", encoders: ["primary", "backup"] });
+    assert.ok(primary.isRunning);
+    assert.deepEqual(
+      (await ask(node, "GET", "/v1/streams")).body.lives.map(({ stream }) => stream),
+      [room],
+    );
+    assert.equal((await fetch(flv(`${room}~backup`))).ok, false);
 
-  await primary.fail("SIGINT");
-  await viewer.shows("blue");
-  await backup.fail("SIGKILL");
-  await viewer.shows("green");
-  await statusIs(room, { onAir: "slate", encoders: [], faults: [] });
-  primary.revive();
-  await viewer.shows("red");
+    await primary.fail("SIGINT");
+    await viewer.shows("blue");
+    await backup.fail("SIGKILL");
+    await viewer.shows("green");
+    await statusIs(room, { onAir: "slate", encoders: [], faults: [] });
+    primary.revive();
+    await viewer.shows("red");
 
-  await library().ask("DELETE", path(room));
-  assert.equal((await library().send("GET", path(room))).status, 404);
-  await viewer.goesOn(30);
-  await primary.fail("SIGINT");
-  await until("the viewer to be told the end", () => !viewer.isConnected);
-  assert.deepEqual([viewer.colours, viewer.log], [["red", "blue", "green", "red"], []]);
+    await library().ask("DELETE", path(room));
+    assert.equal((await library().send("GET", path(room))).status, 404);
+    await viewer.goesOn(30);
+    await primary.fail("SIGINT");
+    await until("the viewer to be told the end", () => !viewer.isConnected);
+    assert.deepEqual([viewer.colours, viewer.log], [["red", "blue", "green", "red"], []]);
 
-  await until("the end to be announced", () => events(room).at(-1)?.event === "stream_ended");
-  assert.equal(new Set(events(room).map(({ session }) => session.id)).size, 1);
-  const switches = events(room).filter(({ event }) => event === "stream_switched");
-  assert.deepEqual(switches.map(({ session }) => session.input).slice(-3), ["backup", "slate", "primary"]);
+    await until("the end to be announced", () => events(room).at(-1)?.event === "stream_ended");
+    assert.equal(new Set(events(room).map(({ session }) => session.id)).size, 1);
+    const switches = events(room).filter(({ event }) => event === "stream_switched");
+    assert.deepEqual(switches.map(({ session }) => session.input).slice(-3), ["backup", "slate", "primary"]);
 
-  await library().ask("DELETE", `/v1/streams/${room}/recording`);
-  const { recordings } = (await ask(node, "GET", `/v1/recordings?prefix=${room}`)).body;
-  assert.equal(recordings.length, 1, "the slate has not split the recording");
-});
+    await library().ask("DELETE", `/v1/streams/${room}/recording`);
+    const { recordings } = (await ask(node, "GET", `/v1/recordings?prefix=${room}`)).body;
+    assert.equal(recordings.length, 1, "the slate has not split the recording");
+  },
+);
 
 scenario("a failover that cannot work is refused with field and cause", shared, async ({ room }) => {
   const sound = await library().upload(await film("sound.m4a", { seconds: 1, more: ["-vn"] }));
@@ -97,27 +120,47 @@ scenario("a failover that cannot work is refused with field and cause", shared, 
   }
 
   assert.equal((await ask(shared.node, "PUT", path(room), {}, { roomRecord: true, room })).status, 403);
-  assert.equal((await ask(shared.node, "PUT", path(room), { slate: { asset: sound.id } })).status, 403, "a slate needs the library");
-  assert.equal((await new LibraryClient(shared.node).send("PUT", path(room), {})).status, 403, "the library alone is not enough");
+  assert.equal(
+    (await ask(shared.node, "PUT", path(room), { slate: { asset: sound.id } })).status,
+    403,
+    "a slate needs the library",
+  );
+  assert.equal(
+    (await new LibraryClient(shared.node).send("PUT", path(room), {})).status,
+    403,
+    "the library alone is not enough",
+  );
   assert.equal((await ask(shared.node, "DELETE", path(room))).status, 404);
   assert.equal((await ask(shared.node, "PUT", path(room), {})).status, 200);
 });
 
-extended("the slate covers a clean stop if it is asked to, and ends the stream after its longest time", shared, async ({ room, later }) => {
-  await library().ask("PUT", path(room), { backup: false, slate: await greenSlate(), onStop: "slate", maxDuration: 3 });
-  const encoder = later(new Encoder(shared.node, room, "red"));
-  await isLive(shared.node, room);
-  const viewer = later(new Screen(flv(room)));
-  await viewer.shows("red");
+extended(
+  "the slate covers a clean stop if it is asked to, and ends the stream after its longest time",
+  shared,
+  async ({ room, later }) => {
+    await library().ask("PUT", path(room), {
+      backup: false,
+      slate: await greenSlate(),
+      onStop: "slate",
+      maxDuration: 3,
+    });
+    const encoder = later(new Encoder(shared.node, room, "red"));
+    await isLive(shared.node, room);
+    const viewer = later(new Screen(flv(room)));
+    await viewer.shows("red");
 
-  await encoder.fail("SIGINT");
-  await until("the viewer to be told the end", () => !viewer.isConnected);
-  assert.deepEqual(viewer.colours, ["red", "green"]);
-});
+    await encoder.fail("SIGINT");
+    await until("the viewer to be told the end", () => !viewer.isConnected);
+    assert.deepEqual(viewer.colours, ["red", "green"]);
+  },
+);
 
 extended("a ban ends the backup and the slate too", shared, async ({ room, later }) => {
   await library().ask("PUT", path(room), { slate: await greenSlate(), onStop: "slate" });
-  const encoders = [later(new Encoder(shared.node, room, "red")), later(new Encoder(shared.node, `${room}?backup=1`, "blue"))];
+  const encoders = [
+    later(new Encoder(shared.node, room, "red")),
+    later(new Encoder(shared.node, `${room}?backup=1`, "blue")),
+  ];
   await statusIs(room, { encoders: ["primary", "backup"] });
   await isLive(shared.node, room);
   const viewer = later(new Screen(flv(room)));
@@ -134,20 +177,24 @@ for (const [codec, options] of [
   ["AV1", "-c:v libaom-av1 -usage realtime -cpu-used 8 -lag-in-frames 0"],
   ["VP9", "-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -lag-in-frames 0"],
 ]) {
-  extended(`a stream in ${codec} gets its slate in ${codec}, and no backup in H.264`, shared, async ({ room, later }) => {
-    const program = newFfmpeg();
-    await library().ask("PUT", path(room), { slate: await greenSlate() });
-    const primary = later(new Encoder(shared.node, room, "red", { program, coder: options.split(" ") }));
-    await isLive(shared.node, room);
-    const viewer = later(new Screen(flv(room), { program }));
-    await viewer.shows("red");
+  extended(
+    `a stream in ${codec} gets its slate in ${codec}, and no backup in H.264`,
+    shared,
+    async ({ room, later }) => {
+      const program = newFfmpeg();
+      await library().ask("PUT", path(room), { slate: await greenSlate() });
+      const primary = later(new Encoder(shared.node, room, "red", { program, coder: options.split(" ") }));
+      await isLive(shared.node, room);
+      const viewer = later(new Screen(flv(room), { program }));
+      await viewer.shows("red");
 
-    later(new Encoder(shared.node, `${room}?backup=1`, "blue"));
-    await statusIs(room, { faults: ["the backup encoder is not used: its codecs are not the stream's"] });
-    await primary.fail("SIGKILL");
-    await viewer.shows("green");
-    assert.deepEqual(viewer.colours, ["red", "green"]);
-  });
+      later(new Encoder(shared.node, `${room}?backup=1`, "blue"));
+      await statusIs(room, { faults: ["the backup encoder is not used: its codecs are not the stream's"] });
+      await primary.fail("SIGKILL");
+      await viewer.shows("green");
+      assert.deepEqual(viewer.colours, ["red", "green"]);
+    },
+  );
 }
 
 extended("a pull counts as the primary encoder", shared, async ({ room, later }) => {

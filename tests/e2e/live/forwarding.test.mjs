@@ -30,7 +30,11 @@ const path = (stream) => `/v1/streams/${stream}/targets`;
 function inStates(node, stream, ...states) {
   return until(`the targets to be ${states}`, async () => {
     const { body } = await ask(node, "GET", path(stream));
-    assert.deepEqual(body.targets.map(({ state }) => state), states, JSON.stringify(body));
+    assert.deepEqual(
+      body.targets.map(({ state }) => state),
+      states,
+      JSON.stringify(body),
+    );
     return body;
   });
 }
@@ -41,36 +45,43 @@ async function startNode(later, options) {
   return node;
 }
 
-scenario("a target that is set before the stream begins gets it, and keeps it while the list changes", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const platform = later((await Platform.at(STREAM_KEY)).listen());
-  const set = await ask(node, "PUT", path(room), { targets: [{ url: platform.url, label: "Main" }] });
-  const [{ id, ...waiting }] = set.body.targets;
-  assert.deepEqual(waiting, { url: `rtmp://127.0.0.1:${platform.port}/app/***`, label: "Main", state: "waiting" });
+scenario(
+  "a target that is set before the stream begins gets it, and keeps it while the list changes",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const platform = later((await Platform.at(STREAM_KEY)).listen());
+    const set = await ask(node, "PUT", path(room), { targets: [{ url: platform.url, label: "Main" }] });
+    const [{ id, ...waiting }] = set.body.targets;
+    assert.deepEqual(waiting, { url: `rtmp://127.0.0.1:${platform.port}/app/***`, label: "Main", state: "waiting" });
 
-  later(sendColour(node, room, "red"));
-  await platform.shows("red");
-  const [live] = (await inStates(node, room, "live")).targets;
+    later(sendColour(node, room, "red"));
+    await platform.shows("red");
+    const [live] = (await inStates(node, room, "live")).targets;
 
-  const deaf = await Platform.at(STREAM_KEY);
-  await ask(node, "PUT", path(room), { targets: [{ id }, { url: deaf.url }] });
-  const { targets } = await inStates(node, room, "live", "failed");
-  assert.deepEqual(targets[0], live);
-  assert.match(targets[1].fault, /refused/);
-  await platform.shows("red");
-  assert.equal(platform.broadcasts.length, 1);
+    const deaf = await Platform.at(STREAM_KEY);
+    await ask(node, "PUT", path(room), { targets: [{ id }, { url: deaf.url }] });
+    const { targets } = await inStates(node, room, "live", "failed");
+    assert.deepEqual(targets[0], live);
+    assert.match(targets[1].fault, /refused/);
+    await platform.shows("red");
+    assert.equal(platform.broadcasts.length, 1);
 
-  assert.deepEqual((await ask(node, "DELETE", path(room))).body, { stream: room });
-  await until("the push to end", () => platform.ended === 1);
+    assert.deepEqual((await ask(node, "DELETE", path(room))).body, { stream: room });
+    await until("the push to end", () => platform.ended === 1);
 
-  assert.ok(!node.log.join("\n").includes(STREAM_KEY));
-  for (const file of await readdir(node.data, { recursive: true, withFileTypes: true })) {
-    const bytes = await readFile(join(file.parentPath, file.name)).catch(() => "");
-    assert.ok(!bytes.includes(STREAM_KEY), file.name);
-  }
-});
+    assert.ok(!node.log.join("\n").includes(STREAM_KEY));
+    for (const file of await readdir(node.data, { recursive: true, withFileTypes: true })) {
+      const bytes = await readFile(join(file.parentPath, file.name)).catch(() => "");
+      assert.ok(!bytes.includes(STREAM_KEY), file.name);
+    }
+  },
+);
 
-for (const [what, more] of [["Opus", ["-c:a", "libopus"]], ["no audio", ["-an"]]]) {
+for (const [what, more] of [
+  ["Opus", ["-c:a", "libopus"]],
+  ["no audio", ["-an"]],
+]) {
   extended(`a platform that knows only AAC gets it of a stream with ${what}`, shared, async ({ room, later }) => {
     const { node } = shared;
     const { url } = await Platform.at(STREAM_KEY);
@@ -127,7 +138,10 @@ scenario("a node that may not push says so, and sends nothing to a target", {}, 
   const answer = await inStates(node, room, "failed");
   assert.match(JSON.stringify(answer), /egress\.push_to_targets/);
 
-  const recording = await new LibraryClient(node).send("POST", "/v1/pages", { url: `${node.http}/`, push: [platform.url] });
+  const recording = await new LibraryClient(node).send("POST", "/v1/pages", {
+    url: `${node.http}/`,
+    push: [platform.url],
+  });
   assert.match(recording.body.detail, /^push: egress\.push_to_targets/);
   assert.deepEqual(platform.broadcasts, []);
 });
@@ -161,7 +175,8 @@ extended("targets follow the encoder to other nodes, and every node tells their 
   const front = later(await Balancer.start(cluster.all, { silenceMs: 30_000 }));
   const platform = later((await Platform.at(STREAM_KEY)).listen());
   const isPushedBy = async (id, nodes) => {
-    for (const node of nodes) await until(`node ${id} to push`, async () => (await inStates(node, room, "live")).node === id);
+    for (const node of nodes)
+      await until(`node ${id} to push`, async () => (await inStates(node, room, "live")).node === id);
   };
   assert.equal((await ask(front, "PUT", path(room), { targets: [{ url: platform.url }] })).status, 200);
 

@@ -20,16 +20,38 @@ const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_N
 
 const STREAM = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "15", "-c:a", "aac"];
 /** As FFmpeg usually makes MP4 files: with B-frames, rare key frames, and the index at the end. */
-const FILE = ["-c:v", "libx264", "-preset", "veryfast", "-pix_fmt", "yuv420p", "-g", "9999", "-sc_threshold", "0", "-c:a", "aac"];
+const FILE = [
+  "-c:v",
+  "libx264",
+  "-preset",
+  "veryfast",
+  "-pix_fmt",
+  "yuv420p",
+  "-g",
+  "9999",
+  "-sc_threshold",
+  "0",
+  "-c:a",
+  "aac",
+];
 /** Filled up to 375 kB a second, so that two seconds are more than a node reads at once. */
 const FILLED = ["-b:v", "3M", "-maxrate", "3M", "-bufsize", "200k", "-x264-params", "nal-hrd=vbr:filler=1"];
-const CODING = { "show.m3u8": [...STREAM, "-hls_time", "1", "-hls_playlist_type", "vod"], "show.flv": STREAM, "show.mp4": FILE };
+const CODING = {
+  "show.m3u8": [...STREAM, "-hls_time", "1", "-hls_playlist_type", "vod"],
+  "show.flv": STREAM,
+  "show.mp4": FILE,
+};
 
 /** Serves so many seconds of video with a tone under one of those names. With `?ranges` it answers range requests. */
 async function serveShow(room, name, seconds, more = []) {
   const folder = join(shared.node.data, room);
   await mkdir(folder);
-  const inputs = ["testsrc2=size=160x90:rate=15", "sine=sample_rate=48000"].flatMap((source) => ["-f", "lavfi", "-i", `${source}:duration=${seconds}`]);
+  const inputs = ["testsrc2=size=160x90:rate=15", "sine=sample_rate=48000"].flatMap((source) => [
+    "-f",
+    "lavfi",
+    "-i",
+    `${source}:duration=${seconds}`,
+  ]);
   await promisify(execFile)("ffmpeg", ["-v", "error", ...inputs, ...CODING[name], ...more, name], { cwd: folder });
   if (name === "show.mp4") await padMedia(join(folder, name));
   await writeFile(join(folder, "text.mp4"), "no video");
@@ -40,9 +62,12 @@ async function serveShow(room, name, seconds, more = []) {
     asked.push(basename(pathname));
     const bytes = await readFile(join(folder, basename(pathname))).catch(() => null);
     if (!bytes) return response.writeHead(404).end();
-    if (!searchParams.has("ranges") || !request.headers.range) return response.writeHead(200, { "content-length": bytes.length }).end(bytes);
+    if (!searchParams.has("ranges") || !request.headers.range)
+      return response.writeHead(200, { "content-length": bytes.length }).end(bytes);
     const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range)[1]);
-    return response.writeHead(206, { "content-range": `bytes ${from}-${bytes.length - 1}/${bytes.length}` }).end(bytes.subarray(from));
+    return response
+      .writeHead(206, { "content-range": `bytes ${from}-${bytes.length - 1}/${bytes.length}` })
+      .end(bytes.subarray(from));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return { url: `http://127.0.0.1:${server.address().port}`, asked, close: async () => server.close() };
@@ -60,7 +85,8 @@ async function padMedia(path) {
 
 const client = (node) => new IngressClient(node.http, KEY, SECRET);
 const rooms = () => new RoomServiceClient(shared.node.http, KEY, SECRET);
-const create = (node, room, url) => client(node).createIngress(IngressInput.URL_INPUT, { url, roomName: room, participantIdentity: "show" });
+const create = (node, room, url) =>
+  client(node).createIngress(IngressInput.URL_INPUT, { url, roomName: room, participantIdentity: "show" });
 
 function reaches(ingressId, status) {
   return until(`the ingress to be ${Status[status]}`, async () => {
@@ -99,7 +125,9 @@ scenario("a playlist is played once, from its first segment to its last", shared
   assert.equal((await rooms().listRooms([room])).length, 1, "the show has opened the room before it left");
 });
 
-extended("an MP4 file with B-frames is seen and heard from its only key frame on", shared, ({ room, later }) => watch(room, later, "show.mp4"));
+extended("an MP4 file with B-frames is seen and heard from its only key frame on", shared, ({ room, later }) =>
+  watch(room, later, "show.mp4"),
+);
 
 extended("an MP4 file takes a request for its head, its index and its frames", shared, async ({ room, later }) => {
   assert.deepEqual(await play(room, later, "show.mp4", { query: "?ranges", more: FILLED }), Array(3).fill("show.mp4"));
@@ -113,17 +141,21 @@ extended("a playlist is seen and heard", shared, ({ room, later }) => watch(room
 
 extended("an FLV file is seen and heard in real time", shared, ({ room, later }) => watch(room, later, "show.flv"));
 
-extended("a URL that cannot be had is an error, and one that cannot be pulled is refused", shared, async ({ room, later }) => {
-  const show = later(await serveShow(room, "show.m3u8", 1));
-  await assert.rejects(create(shared.node, room, `${show.url}/show.mkv`), /url: source is neither/);
-  const { ingressId } = await create(shared.node, room, `${show.url}/absent.m3u8`);
-  assert.match((await reaches(ingressId, Status.ENDPOINT_ERROR)).state.error, /cannot be reached/);
-  const text = await create(shared.node, room, `${show.url}/text.mp4`);
-  assert.match((await reaches(text.ingressId, Status.ENDPOINT_ERROR)).state.error, /no MP4/);
+extended(
+  "a URL that cannot be had is an error, and one that cannot be pulled is refused",
+  shared,
+  async ({ room, later }) => {
+    const show = later(await serveShow(room, "show.m3u8", 1));
+    await assert.rejects(create(shared.node, room, `${show.url}/show.mkv`), /url: source is neither/);
+    const { ingressId } = await create(shared.node, room, `${show.url}/absent.m3u8`);
+    assert.match((await reaches(ingressId, Status.ENDPOINT_ERROR)).state.error, /cannot be reached/);
+    const text = await create(shared.node, room, `${show.url}/text.mp4`);
+    assert.match((await reaches(text.ingressId, Status.ENDPOINT_ERROR)).state.error, /no MP4/);
 
-  const guarded = await StoaNode.start();
-  later({ close: () => guarded.stop() });
-  for (const name of ["show.m3u8", "show.mp4"]) {
-    await assert.rejects(create(guarded, room, `${show.url}/${name}`), /private network/);
-  }
-});
+    const guarded = await StoaNode.start();
+    later({ close: () => guarded.stop() });
+    for (const name of ["show.m3u8", "show.mp4"]) {
+      await assert.rejects(create(guarded, room, `${show.url}/${name}`), /private network/);
+    }
+  },
+);

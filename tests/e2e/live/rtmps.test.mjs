@@ -37,7 +37,9 @@ async function occupy(later, port) {
 
 /** A connection that says nothing; `closed` resolves when the node ends it. */
 async function silentConnection(later, port) {
-  const socket = connect(port, "127.0.0.1").on("error", () => {}).resume();
+  const socket = connect(port, "127.0.0.1")
+    .on("error", () => {})
+    .resume();
   later({ close: async () => socket.destroy() });
   const closed = new Promise((resolve) => socket.once("close", resolve));
   await once(socket, "connect");
@@ -49,40 +51,54 @@ async function counted(node, name) {
   return Number(new RegExp(`^${name} (\\d+)$`, "m").exec(metrics)[1]);
 }
 
-scenario("a stream is published and played over RTMPS, also after the certificate is renewed", shared, async ({ room, later }) => {
-  const { node, folder, identity, port } = await startNode(later);
-  const url = `rtmps://127.0.0.1:${port}/live/${room}`;
-  const encoder = later(push(url, { size: "160x120" }));
-  await isLive(node, room);
-  // This client verifies the certificate, and offers a protocol by ALPN that the listener does not know.
-  assert.equal((await new HttpsClient(port, identity.pem).certificate()).serialNumber, identity.serial);
+scenario(
+  "a stream is published and played over RTMPS, also after the certificate is renewed",
+  shared,
+  async ({ room, later }) => {
+    const { node, folder, identity, port } = await startNode(later);
+    const url = `rtmps://127.0.0.1:${port}/live/${room}`;
+    const encoder = later(push(url, { size: "160x120" }));
+    await isLive(node, room);
+    // This client verifies the certificate, and offers a protocol by ALPN that the listener does not know.
+    assert.equal((await new HttpsClient(port, identity.pem).certificate()).serialNumber, identity.serial);
 
-  const renewed = selfSigned(folder, "second");
-  await copyFile(renewed.key, identity.key);
-  await copyFile(renewed.certificate, identity.certificate);
-  node.child.kill("SIGHUP");
-  await until("the new certificate", () => new HttpsClient(port, renewed.pem).certificate());
+    const renewed = selfSigned(folder, "second");
+    await copyFile(renewed.key, identity.key);
+    await copyFile(renewed.certificate, identity.certificate);
+    node.child.kill("SIGHUP");
+    await until("the new certificate", () => new HttpsClient(port, renewed.pem).certificate());
 
-  const seen = await probe(url, 1, ["-analyzeduration", "500000"]);
-  assert.deepEqual(seen.streams.map((stream) => stream.codec_name).filter(Boolean).sort(), ["aac", "h264"]);
-  assert.ok(seen.video.length >= 20, `${seen.video.length} frames`);
-  assert.deepEqual([faults(seen.video, 0.06), faults(seen.audio, 0.05)], [[], []]);
-  assert.equal(encoder.child.exitCode, null, "the encoder stays connected");
-});
+    const seen = await probe(url, 1, ["-analyzeduration", "500000"]);
+    assert.deepEqual(
+      seen.streams
+        .map((stream) => stream.codec_name)
+        .filter(Boolean)
+        .sort(),
+      ["aac", "h264"],
+    );
+    assert.ok(seen.video.length >= 20, `${seen.video.length} frames`);
+    assert.deepEqual([faults(seen.video, 0.06), faults(seen.audio, 0.05)], [[], []]);
+    assert.equal(encoder.child.exitCode, null, "the encoder stays connected");
+  },
+);
 
-extended("a handshake counts against the limit of RTMP connections until it times out", shared, async ({ room, later }) => {
-  const { node, port } = await startNode(later, "rtmp_per_address = 1");
-  const silent = await silentConnection(later, port);
-  await until("the connection to be accepted", () => counted(node, "stoa_rtmp_connections_total"));
+extended(
+  "a handshake counts against the limit of RTMP connections until it times out",
+  shared,
+  async ({ room, later }) => {
+    const { node, port } = await startNode(later, "rtmp_per_address = 1");
+    const silent = await silentConnection(later, port);
+    await until("the connection to be accepted", () => counted(node, "stoa_rtmp_connections_total"));
 
-  await (await silentConnection(later, node.base + 11)).closed;
-  assert.equal(await counted(node, "stoa_rtmp_address_limited_total"), 1);
+    await (await silentConnection(later, node.base + 11)).closed;
+    assert.equal(await counted(node, "stoa_rtmp_address_limited_total"), 1);
 
-  await silent.closed;
-  await until("the failure to be counted", () => counted(node, "stoa_rtmps_handshake_failures_total"));
-  later(push(`rtmps://127.0.0.1:${port}/live/${room}`, { size: "160x120" }));
-  await isLive(node, room);
-});
+    await silent.closed;
+    await until("the failure to be counted", () => counted(node, "stoa_rtmps_handshake_failures_total"));
+    later(push(`rtmps://127.0.0.1:${port}/live/${room}`, { size: "160x120" }));
+    await isLive(node, room);
+  },
+);
 
 extended("an encoder learns over RTMPS why it is refused", shared, async ({ room, later }) => {
   const { port } = await startNode(later);

@@ -36,7 +36,10 @@ async function startCluster(later) {
 
 async function startNode(later) {
   const { hooks, config } = await listen(later);
-  const node = await StoaNode.start({ config: `drain_s = 0\n${config}`, env: { ...env, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } });
+  const node = await StoaNode.start({
+    config: `drain_s = 0\n${config}`,
+    env: { ...env, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" },
+  });
   later({ close: () => node.stop() });
   return { hooks, node };
 }
@@ -78,7 +81,9 @@ async function watch(node, stream) {
 
 /** A viewer that is played by ffmpeg. */
 function read(url) {
-  const child = spawn("ffmpeg", ["-loglevel", "quiet", "-i", url, "-c", "copy", "-f", "null", "-"], { stdio: "ignore" });
+  const child = spawn("ffmpeg", ["-loglevel", "quiet", "-i", url, "-c", "copy", "-f", "null", "-"], {
+    stdio: "ignore",
+  });
   return { close: async () => child.kill("SIGKILL") };
 }
 
@@ -93,7 +98,10 @@ scenario("a session goes on at another node, and every node counts the viewers o
   const [first, second, third] = cluster.all;
   const lost = later(push(rtmp(first, `${room}?user=ada`), SMALL));
   const started = await hears(hooks, room, "started");
-  assert.deepEqual([started.node, started.protocol, started.address, started.query], [1, "rtmp", "127.0.0.1", "user=ada"]);
+  assert.deepEqual(
+    [started.node, started.protocol, started.address, started.query],
+    [1, "rtmp", "127.0.0.1", "user=ada"],
+  );
   assert.deepEqual([started.video, started.audio], [{ codec: "h264", width: 160, height: 120 }, { codec: "aac" }]);
 
   await lost.close("SIGKILL");
@@ -105,7 +113,12 @@ scenario("a session goes on at another node, and every node counts the viewers o
   await allCount(cluster.all, room, 3);
   const { lives } = (await ask(first, "GET", "/streams")).body;
   assert.deepEqual(
-    lives.map(({ viewers, nodeViewers, viewersByProtocol, session }) => [viewers, nodeViewers, viewersByProtocol, session.id]),
+    lives.map(({ viewers, nodeViewers, viewersByProtocol, session }) => [
+      viewers,
+      nodeViewers,
+      viewersByProtocol,
+      session.id,
+    ]),
     [[3, 1, { flv: 3 }, started.id]],
   );
 
@@ -118,7 +131,11 @@ scenario("a session goes on at another node, and every node counts the viewers o
   assert.equal((await ask(third, "GET", "/streams/never")).status, 404);
 
   const input = hooks.raw.map((hook) => JSON.stringify(hook)).join("\n");
-  const python = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], { encoding: "utf8", env: SDK_ENV, input });
+  const python = spawnSync(PYTHON, [join(ROOT, "tests/python/webhook_check.py")], {
+    encoding: "utf8",
+    env: SDK_ENV,
+    input,
+  });
   assert.ok(python.stdout.includes("stream_ended"), python.stderr);
   assert.deepEqual(hooks.refused, [], "LiveKit's receivers accept them");
 });
@@ -156,36 +173,44 @@ scenario("a killed encoder and a killed leader each give one end, and its viewer
   assert.deepEqual(names(hooks, other), ["started"]);
 });
 
-extended("a stream is published without a leader, and announced in order when there is one", {}, async ({ room, later }) => {
-  const { hooks, cluster } = await startCluster(later);
-  const [first, ...others] = cluster.all;
-  for (const node of others) await node.end("SIGKILL");
+extended(
+  "a stream is published without a leader, and announced in order when there is one",
+  {},
+  async ({ room, later }) => {
+    const { hooks, cluster } = await startCluster(later);
+    const [first, ...others] = cluster.all;
+    for (const node of others) await node.end("SIGKILL");
 
-  for (let round = 0; round < 2; round += 1) {
-    const encoder = later(push(rtmp(first, room), { ...SMALL, seconds: 2 }));
-    assert.equal(await encoder.ended, 0, encoder.log.join("\n"));
-  }
-  assert.deepEqual(names(hooks, room), []);
+    for (let round = 0; round < 2; round += 1) {
+      const encoder = later(push(rtmp(first, room), { ...SMALL, seconds: 2 }));
+      assert.equal(await encoder.ended, 0, encoder.log.join("\n"));
+    }
+    assert.deepEqual(names(hooks, room), []);
 
-  await others[0].spawn();
-  const last = await hears(hooks, room, "ended", 2);
-  assert.deepEqual(names(hooks, room), ["started", "ended", "started", "ended"]);
-  assert.ok(last.durationMs > 0, "the events keep their own times");
-});
+    await others[0].spawn();
+    const last = await hears(hooks, room, "ended", 2);
+    assert.deepEqual(names(hooks, room), ["started", "ended", "started", "ended"]);
+    assert.ok(last.durationMs > 0, "the events keep their own times");
+  },
+);
 
-extended("a silent encoder interrupts its session, and a restart of the only node ends it", {}, async ({ room, later }) => {
-  const { hooks, node } = await startNode(later);
-  const encoder = later(push(rtmp(node, room), SMALL));
-  await hears(hooks, room, "started");
-  encoder.child.kill("SIGSTOP");
-  await hears(hooks, room, "interrupted");
-  encoder.child.kill("SIGCONT");
-  await hears(hooks, room, "resumed");
+extended(
+  "a silent encoder interrupts its session, and a restart of the only node ends it",
+  {},
+  async ({ room, later }) => {
+    const { hooks, node } = await startNode(later);
+    const encoder = later(push(rtmp(node, room), SMALL));
+    await hears(hooks, room, "started");
+    encoder.child.kill("SIGSTOP");
+    await hears(hooks, room, "interrupted");
+    encoder.child.kill("SIGCONT");
+    await hears(hooks, room, "resumed");
 
-  await node.killAndStartAgain();
-  assert.equal((await hears(hooks, room, "ended")).reason, "node_lost");
-  assert.deepEqual(names(hooks, room), ["started", "interrupted", "resumed", "interrupted", "ended"]);
-});
+    await node.killAndStartAgain();
+    assert.equal((await hears(hooks, room, "ended")).reason, "node_lost");
+    assert.deepEqual(names(hooks, room), ["started", "interrupted", "resumed", "interrupted", "ended"]);
+  },
+);
 
 extended("SRT, pulls and egresses have sessions, whose ends say why", {}, async ({ room, later }) => {
   const { hooks, node } = await startNode(later);
@@ -209,26 +234,33 @@ extended("SRT, pulls and egresses have sessions, whose ends say why", {}, async 
   assert.equal((await hears(hooks, stream, "ended")).reason, "stopped");
 });
 
-extended("the streams of a failover's encoders are one session, which says what is on air", {}, async ({ room, later }) => {
-  const { hooks, cluster } = await startCluster(later);
-  const [first, second] = cluster.all;
-  assert.equal((await ask(first, "PUT", `/streams/${room}/failover`, {})).status, 200);
-  const primary = later(push(rtmp(first, `${room}?user=ada`), SMALL));
-  const started = await hears(hooks, room, "started");
-  assert.deepEqual([started.input, started.query], ["primary", "user=ada"]);
+extended(
+  "the streams of a failover's encoders are one session, which says what is on air",
+  {},
+  async ({ room, later }) => {
+    const { hooks, cluster } = await startCluster(later);
+    const [first, second] = cluster.all;
+    assert.equal((await ask(first, "PUT", `/streams/${room}/failover`, {})).status, 200);
+    const primary = later(push(rtmp(first, `${room}?user=ada`), SMALL));
+    const started = await hears(hooks, room, "started");
+    assert.deepEqual([started.input, started.query], ["primary", "user=ada"]);
 
-  const backup = later(push(rtmp(second, `${room}?backup=1`), SMALL));
-  const status = async () => (await ask(first, "GET", `/streams/${room}/failover`)).body.status;
-  await until("the backup to stand by", async () => (await status()).encoders.length === 2);
-  await primary.close("SIGKILL");
-  const switched = await hears(hooks, room, "switched");
-  assert.deepEqual([switched.id, switched.input, switched.query], [started.id, "backup", "backup=1"]);
-  assert.deepEqual((await ask(second, "GET", "/streams")).body.lives.map(({ stream }) => stream), [room]);
+    const backup = later(push(rtmp(second, `${room}?backup=1`), SMALL));
+    const status = async () => (await ask(first, "GET", `/streams/${room}/failover`)).body.status;
+    await until("the backup to stand by", async () => (await status()).encoders.length === 2);
+    await primary.close("SIGKILL");
+    const switched = await hears(hooks, room, "switched");
+    assert.deepEqual([switched.id, switched.input, switched.query], [started.id, "backup", "backup=1"]);
+    assert.deepEqual(
+      (await ask(second, "GET", "/streams")).body.lives.map(({ stream }) => stream),
+      [room],
+    );
 
-  await backup.close("SIGINT");
-  await hears(hooks, room, "ended");
-  assert.ok(hooks.raw.every(({ body }) => JSON.parse(body).session.id === started.id));
-});
+    await backup.close("SIGINT");
+    await hears(hooks, room, "ended");
+    assert.ok(hooks.raw.every(({ body }) => JSON.parse(body).session.id === started.id));
+  },
+);
 
 extended("viewers of each protocol are in the history, also after a restart", {}, async ({ room, later }) => {
   const { hooks, cluster } = await startCluster(later);
@@ -249,10 +281,23 @@ extended("viewers of each protocol are in the history, also after a restart", {}
 
   await Promise.all(cluster.all.map((node) => node.end("SIGKILL")));
   await Promise.all(cluster.all.map((node) => node.spawn()));
-  const minute = await until("the history", async () => (await history(third)).find((one) => one.at === at && isComplete(one)));
+  const minute = await until("the history", async () =>
+    (await history(third)).find((one) => one.at === at && isComplete(one)),
+  );
   const protocols = Object.entries(minute.protocols);
-  assert.deepEqual(protocols.map(([name, one]) => [name, one.peakViewers]), [["flv", 2], ["hls", 1], ["rtmp", 1], ["whep", 1]]);
-  assert.equal(Number(minute.bytes), protocols.reduce((sum, [, one]) => sum + Number(one.bytes), 0));
+  assert.deepEqual(
+    protocols.map(([name, one]) => [name, one.peakViewers]),
+    [
+      ["flv", 2],
+      ["hls", 1],
+      ["rtmp", 1],
+      ["whep", 1],
+    ],
+  );
+  assert.equal(
+    Number(minute.bytes),
+    protocols.reduce((sum, [, one]) => sum + Number(one.bytes), 0),
+  );
   assert.ok(minute.averageViewers > 0 && minute.averageViewers <= 5.1, `${minute.averageViewers}`);
 });
 
@@ -303,22 +348,26 @@ extended("a node that hangs loses its sessions, and starts new ones when it is b
   assert.deepEqual(names(hooks, room).slice(0, 4), ["started", "interrupted", "ended", "started"]);
 });
 
-extended("a receiver that fails on sessions gets the room's events, and the audience is the cluster's", {}, async ({ room, later }) => {
-  const { hooks, cluster } = await startCluster(later);
-  hooks.fails = ({ session }) => session !== undefined;
-  const [first, second] = cluster.all;
-  const rooms = new RoomServiceClient(first.http, KEY, SECRET);
-  await rooms.createRoom({ name: room });
-  await goLive(first, room, { stream: room, video: { width: 320, height: 180 } });
-  await until("stream_started to fail", () => hooks.failed.length > 0);
+extended(
+  "a receiver that fails on sessions gets the room's events, and the audience is the cluster's",
+  {},
+  async ({ room, later }) => {
+    const { hooks, cluster } = await startCluster(later);
+    hooks.fails = ({ session }) => session !== undefined;
+    const [first, second] = cluster.all;
+    const rooms = new RoomServiceClient(first.http, KEY, SECRET);
+    await rooms.createRoom({ name: room });
+    await goLive(first, room, { stream: room, video: { width: 320, height: 180 } });
+    await until("stream_started to fail", () => hooks.failed.length > 0);
 
-  for (const node of [first, second, second]) later(await watch(node, room));
-  const headers = { authorization: `Bearer ${await joinToken(room, "ada")}` };
-  for (const node of cluster.all) {
-    const audience = async () => (await fetch(`${node.http}/v1/rooms/${room}/audience`, { headers })).json();
-    await until(`${node.http} to count the audience`, async () => (await audience()).viewers === 3);
-  }
+    for (const node of [first, second, second]) later(await watch(node, room));
+    const headers = { authorization: `Bearer ${await joinToken(room, "ada")}` };
+    for (const node of cluster.all) {
+      const audience = async () => (await fetch(`${node.http}/v1/rooms/${room}/audience`, { headers })).json();
+      await until(`${node.http} to count the audience`, async () => (await audience()).viewers === 3);
+    }
 
-  await rooms.deleteRoom(room);
-  await until("room_finished", () => hooks.of("room_finished", room).length > 0);
-});
+    await rooms.deleteRoom(room);
+    await until("room_finished", () => hooks.of("room_finished", room).length > 0);
+  },
+);

@@ -261,60 +261,72 @@ extended("after a loss that is not repaired in time, no damaged frame is played"
   assert.ok(seen.some(skips), "the viewer saw the loss");
 });
 
-extended("three nodes behind one address admit one encoder for a name, and all play it", shared, async ({ room, later }) => {
-  const file = await source("cluster");
-  const cluster = later(await Cluster.start(3, () => ({ env })));
-  const relay = later(await UdpRelay.start(cluster.all.map(srtPort), { loss: 0.1 }));
-  const encoder = (stream) => later(loop(file, srtUrl(relay.port, streamId(stream), LOSSY)));
-  const allPlay = (stream) => Promise.all(cluster.all.map((node) => playsEveryFrame(node, stream, file, 100)));
-  const stream = await withKeyChanges(room, encoder, allPlay);
+extended(
+  "three nodes behind one address admit one encoder for a name, and all play it",
+  shared,
+  async ({ room, later }) => {
+    const file = await source("cluster");
+    const cluster = later(await Cluster.start(3, () => ({ env })));
+    const relay = later(await UdpRelay.start(cluster.all.map(srtPort), { loss: 0.1 }));
+    const encoder = (stream) => later(loop(file, srtUrl(relay.port, streamId(stream), LOSSY)));
+    const allPlay = (stream) => Promise.all(cluster.all.map((node) => playsEveryFrame(node, stream, file, 100)));
+    const stream = await withKeyChanges(room, encoder, allPlay);
 
-  // The relay gives this one to the next node.
-  assert.notEqual(await encoder(stream).ended, 0);
-  assert.deepEqual([...relay.rejections], [1409]);
-  assert.equal(await rejection(cluster.all[2], file, `${room}-unsigned`), "1401");
-});
+    // The relay gives this one to the next node.
+    assert.notEqual(await encoder(stream).ended, 0);
+    assert.deepEqual([...relay.rejections], [1409]);
+    assert.equal(await rejection(cluster.all[2], file, `${room}-unsigned`), "1401");
+  },
+);
 
-extended("a node without a passphrase takes streams in clear, up to its limit for an address", shared, async ({ room, later }) => {
-  const file = await source("clear");
-  const node = await StoaNode.start({ config: "[live]\nsrt_per_address = 1\n", env: OPEN_STREAMS });
-  later({ close: () => node.stop() });
-  const clear = { passphrase: undefined };
+extended(
+  "a node without a passphrase takes streams in clear, up to its limit for an address",
+  shared,
+  async ({ room, later }) => {
+    const file = await source("clear");
+    const node = await StoaNode.start({ config: "[live]\nsrt_per_address = 1\n", env: OPEN_STREAMS });
+    later({ close: () => node.stop() });
+    const clear = { passphrase: undefined };
 
-  const first = later(loop(file, srtUrl(srtPort(node), room, clear)));
-  await playsEveryFrame(node, room, file, 25);
-  assert.equal(await rejection(node, file, `${room}-b`, clear), "1402");
-  assert.ok((await counter(node, "stoa_srt_address_limited_total")) > 0);
+    const first = later(loop(file, srtUrl(srtPort(node), room, clear)));
+    await playsEveryFrame(node, room, file, 25);
+    assert.equal(await rejection(node, file, `${room}-b`, clear), "1402");
+    assert.ok((await counter(node, "stoa_srt_address_limited_total")) > 0);
 
-  await first.close("SIGINT");
-  await until("the place to be free again", async () => (await rejection(node, file, room)) === "11");
-});
+    await first.close("SIGINT");
+    await until("the place to be free again", async () => (await rejection(node, file, room)) === "11");
+  },
+);
 
-extended("a slow back end is asked once, however often the encoder repeats its handshake", shared, async ({ room, later }) => {
-  const file = await source("asked");
-  const questions = [];
-  const backEnd = createServer(async (request, response) => questions.push({ ...(await json(request)), response }));
-  await once(backEnd.listen(0, "127.0.0.1"), "listening");
-  later({ close: async () => backEnd.close().closeAllConnections() });
-  const url = `http://127.0.0.1:${backEnd.address().port}/`;
-  const config = `[[callbacks.before]]\nurl = "${url}"\nkinds = ["publish"]\ntimeout_ms = 5000\n`;
-  const node = await StoaNode.start({ env, config });
-  later({ close: () => node.stop() });
-  const relay = later(await UdpRelay.start([srtPort(node)]));
+extended(
+  "a slow back end is asked once, however often the encoder repeats its handshake",
+  shared,
+  async ({ room, later }) => {
+    const file = await source("asked");
+    const questions = [];
+    const backEnd = createServer(async (request, response) => questions.push({ ...(await json(request)), response }));
+    await once(backEnd.listen(0, "127.0.0.1"), "listening");
+    later({ close: async () => backEnd.close().closeAllConnections() });
+    const url = `http://127.0.0.1:${backEnd.address().port}/`;
+    const config = `[[callbacks.before]]\nurl = "${url}"\nkinds = ["publish"]\ntimeout_ms = 5000\n`;
+    const node = await StoaNode.start({ env, config });
+    later({ close: () => node.stop() });
+    const relay = later(await UdpRelay.start([srtPort(node)]));
 
-  later(loop(file, srtUrl(relay.port, `${streamId(room)},user=ada`)));
-  await until("the handshake to be repeated", () => questions.length > 0 && relay.handshakes >= 5);
-  questions[0].response.end('{"allow": true}');
-  await playsEveryFrame(node, room, file, 25);
-  assert.deepEqual(
-    questions.map(({ protocol, stream, query }) => [protocol, stream, query]),
-    [["srt", room, "user=ada"]],
-  );
+    later(loop(file, srtUrl(relay.port, `${streamId(room)},user=ada`)));
+    await until("the handshake to be repeated", () => questions.length > 0 && relay.handshakes >= 5);
+    questions[0].response.end('{"allow": true}');
+    await playsEveryFrame(node, room, file, 25);
+    assert.deepEqual(
+      questions.map(({ protocol, stream, query }) => [protocol, stream, query]),
+      [["srt", room, "user=ada"]],
+    );
 
-  const refused = rejection(node, file, streamId(`${room}-b`));
-  (await until("the second question", () => questions[1])).response.end('{"allow": false}');
-  assert.equal(await refused, "1403");
-});
+    const refused = rejection(node, file, streamId(`${room}-b`));
+    (await until("the second question", () => questions[1])).response.end('{"allow": false}');
+    assert.equal(await refused, "1403");
+  },
+);
 
 extended("a taken port stops a node only if its configuration names that port", shared, async ({ later }) => {
   const node = await StoaNode.start({ env: OPEN_STREAMS });

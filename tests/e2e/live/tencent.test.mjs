@@ -202,9 +202,13 @@ async function controlsAStream(size, stream, later) {
   return { backend, nodes, sdk, named, state, sequence };
 }
 
-scenario("Tencent's SDK lists, drops and forbids a stream, and its back end gets the callbacks", shared, async ({ room, later }) => {
-  await controlsAStream(1, room, later);
-});
+scenario(
+  "Tencent's SDK lists, drops and forbids a stream, and its back end gets the callbacks",
+  shared,
+  async ({ room, later }) => {
+    await controlsAStream(1, room, later);
+  },
+);
 
 extended("Tencent's SDK controls a stream through one address of three nodes", shared, async ({ room, later }) => {
   const { backend, nodes, sdk, named, state, sequence } = await controlsAStream(3, room, later);
@@ -245,7 +249,11 @@ extended("Tencent's SDK reads the viewers of all nodes for each minute", shared,
     return (await sdk.call("DescribeStreamPlayInfoList", { ...time, ...request })).DataInfoList;
   };
   const isWatched = ({ Online, Flux }) => Online === 3 && Flux > 0;
-  const watched = await until("a minute with viewers", async () => (await points({ StreamName: room })).find(isWatched), 200_000);
+  const watched = await until(
+    "a minute with viewers",
+    async () => (await points({ StreamName: room })).find(isWatched),
+    200_000,
+  );
   assert.match(watched.Time, /^\d{4}-\d\d-\d\d \d\d:\d\d:00$/);
   assert.ok(Math.abs(watched.Bandwidth - (watched.Flux * 8) / 60) < 1e-9);
 
@@ -255,20 +263,24 @@ extended("Tencent's SDK reads the viewers of all nodes for each minute", shared,
   assert.ok((await points({ StreamName: room, ServiceName: "LEB" })).every(({ Online }) => Online === 0));
 });
 
-extended("the manual's program disconnects a publisher, and its configuration gets the callbacks", shared, async ({ room, later }) => {
-  const page = "docs/streaming/tencent-live.md";
-  const [program] = codeBlocks(page, "python");
-  // Without this endpoint the SDK would call Tencent Cloud.
-  assert.match(program, /endpoint="127\.0\.0\.1:7880"/);
+extended(
+  "the manual's program disconnects a publisher, and its configuration gets the callbacks",
+  shared,
+  async ({ room, later }) => {
+    const page = "docs/streaming/tencent-live.md";
+    const [program] = codeBlocks(page, "python");
+    // Without this endpoint the SDK would call Tencent Cloud.
+    assert.match(program, /endpoint="127\.0\.0\.1:7880"/);
 
-  const backend = later(await CallbackBackend.listen());
-  const config = codeBlocks(page, "toml")[0].replace(/http:[^"]+/, `${backend.url}/streams`);
-  const node = await StoaNode.start({ dev: true, env, config });
-  later({ log: node.log, close: () => node.stop() });
-  later(encoder(node, room));
-  await backend.heard("push");
+    const backend = later(await CallbackBackend.listen());
+    const config = codeBlocks(page, "toml")[0].replace(/http:[^"]+/, `${backend.url}/streams`);
+    const node = await StoaNode.start({ dev: true, env, config });
+    later({ log: node.log, close: () => node.stop() });
+    later(encoder(node, room));
+    await backend.heard("push");
 
-  const printed = await shell(`env -i ${PYTHON} - <<'END'\n${program}END`, node);
-  assert.match(printed, new RegExp(`^${room} since \\d{4}-.*Z\n$`));
-  assert.equal((await backend.heard("end")).errmsg, "disconnected");
-});
+    const printed = await shell(`env -i ${PYTHON} - <<'END'\n${program}END`, node);
+    assert.match(printed, new RegExp(`^${room} since \\d{4}-.*Z\n$`));
+    assert.equal((await backend.heard("end")).errmsg, "disconnected");
+  },
+);

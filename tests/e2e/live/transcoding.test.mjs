@@ -18,7 +18,13 @@ import { amplitudes } from "./kit/media-file.mjs";
 import { camera, faults, isLive, newFfmpeg, probe, push } from "./kit/stream.mjs";
 import { Viewer } from "./kit/viewer.mjs";
 
-const shared = stage({ chromium: true, node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" }, config: "[live]\nwhep_transcoders = 1\n" } });
+const shared = stage({
+  chromium: true,
+  node: {
+    env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" },
+    config: "[live]\nwhep_transcoders = 1\n",
+  },
+});
 
 const FPS = 25;
 const B_FRAMES = ["-c:v", "libx264", "-preset", "ultrafast", "-bf", "2"];
@@ -143,74 +149,90 @@ async function serve(path, later) {
 async function protocolOfPage(stream, later) {
   const page = await shared.chromium.open(`${shared.node.http}/watch/${stream}`);
   later({ page, identity: "page", close: () => page.close() });
-  await until("the page to show video", () => page.$eval("video", (video) => video.videoWidth > 0 && video.currentTime > 0));
+  await until("the page to show video", () =>
+    page.$eval("video", (video) => video.videoWidth > 0 && video.currentTime > 0),
+  );
   return until("the page to name its protocol", () => page.$eval(".screen", (screen) => screen.dataset.way));
 }
 
-extended("B-frames are transcoded for WHEP at the source's rate, once, and not for the page /watch", shared, async ({ room, later }) => {
-  later(send(rtmp(room), { coder: B_FRAMES, more: MP3 }));
-  await isLive(shared.node, room);
-  assert.equal(await protocolOfPage(room, later), "flv");
-  assert.deepEqual(mixers("pictures"), []);
+extended(
+  "B-frames are transcoded for WHEP at the source's rate, once, and not for the page /watch",
+  shared,
+  async ({ room, later }) => {
+    later(send(rtmp(room), { coder: B_FRAMES, more: MP3 }));
+    await isLive(shared.node, room);
+    assert.equal(await protocolOfPage(room, later), "flv");
+    assert.deepEqual(mixers("pictures"), []);
 
-  const viewers = [later(await watch(room)), later(await watch(room))];
-  await Promise.all([followsSourceRate(viewers[0]), viewers[1].seesAndHears()]);
-  assert.equal(mixers("pictures").length, 1);
-});
+    const viewers = [later(await watch(room)), later(await watch(room))];
+    await Promise.all([followsSourceRate(viewers[0]), viewers[1].seesAndHears()]);
+    assert.equal(mixers("pictures").length, 1);
+  },
+);
 
 for (const [codec, more] of Object.entries({ "A-law": ALAW, "mu-law": ["-c:a", "pcm_mulaw", "-ar", "8000"], MP3 })) {
-  (more === ALAW ? scenario : extended)(`${codec} by RTMP is heard in HLS, by WHEP and in the recording`, shared, ({ room, later }) =>
-    isHeardEverywhere(room, later, () => later(send(rtmp(room), { more }))),
+  (more === ALAW ? scenario : extended)(
+    `${codec} by RTMP is heard in HLS, by WHEP and in the recording`,
+    shared,
+    ({ room, later }) => isHeardEverywhere(room, later, () => later(send(rtmp(room), { more }))),
   );
 }
 
-scenario("a transcoder runs only while it is watched, within the limit, and again after it was killed", shared, async ({ room, later }) => {
-  await noMixers("pictures");
-  const other = `${room}-other`;
-  // Its key frames are ten seconds apart.
-  later(send(rtmp(room), { coder: B_FRAMES, more: ["-g", "250"] }));
-  later(send(rtmp(other), { coder: B_FRAMES }));
-  for (const stream of [room, other]) await isLive(shared.node, stream);
+scenario(
+  "a transcoder runs only while it is watched, within the limit, and again after it was killed",
+  shared,
+  async ({ room, later }) => {
+    await noMixers("pictures");
+    const other = `${room}-other`;
+    // Its key frames are ten seconds apart.
+    later(send(rtmp(room), { coder: B_FRAMES, more: ["-g", "250"] }));
+    later(send(rtmp(other), { coder: B_FRAMES }));
+    for (const stream of [room, other]) await isLive(shared.node, stream);
 
-  const viewer = later(await watch(room));
-  await viewer.seesAndHears();
-  assert.deepEqual(later(await watch(other)).answer, { status: 501, name: "UnsupportedRequest" });
-  assert.match(await faultsOf(other), /as many streams as it may/);
+    const viewer = later(await watch(room));
+    await viewer.seesAndHears();
+    assert.deepEqual(later(await watch(other)).answer, { status: 501, name: "UnsupportedRequest" });
+    assert.match(await faultsOf(other), /as many streams as it may/);
 
-  for (const signal of ["SIGKILL", "SIGSTOP"]) {
-    const [mixer] = mixers("pictures");
-    process.kill(mixer, signal);
-    await until("another transcoder", () => mixers("pictures").length === 1 && mixers("pictures")[0] !== mixer);
-    await framesGrow(viewer);
-  }
+    for (const signal of ["SIGKILL", "SIGSTOP"]) {
+      const [mixer] = mixers("pictures");
+      process.kill(mixer, signal);
+      await until("another transcoder", () => mixers("pictures").length === 1 && mixers("pictures")[0] !== mixer);
+      await framesGrow(viewer);
+    }
 
-  await leave(viewer);
-  await noMixers("pictures");
-  await later(await watch(other)).seesAndHears();
-  assert.equal(await faultsOf(other), "");
-});
+    await leave(viewer);
+    await noMixers("pictures");
+    await later(await watch(other)).seesAndHears();
+    assert.equal(await faultsOf(other), "");
+  },
+);
 
-extended("a WHEP viewer stays through late B-frames, another size, and video that needs no transcoding", shared, async ({ room, later }) => {
-  await noMixers("pictures");
-  // The same parameter sets as the next encoder's, but no B-frame.
-  let encoder = later(send(rtmp(room), { coder: B_FRAMES, more: ["-force_key_frames", "expr:1"] }));
-  await isLive(shared.node, room);
-  const viewer = later(await watch(room));
-  await viewer.seesAndHears();
-  assert.deepEqual(mixers("pictures"), []);
+extended(
+  "a WHEP viewer stays through late B-frames, another size, and video that needs no transcoding",
+  shared,
+  async ({ room, later }) => {
+    await noMixers("pictures");
+    // The same parameter sets as the next encoder's, but no B-frame.
+    let encoder = later(send(rtmp(room), { coder: B_FRAMES, more: ["-force_key_frames", "expr:1"] }));
+    await isLive(shared.node, room);
+    const viewer = later(await watch(room));
+    await viewer.seesAndHears();
+    assert.deepEqual(mixers("pictures"), []);
 
-  for (const [options, width, transcoders] of [
-    [{ coder: B_FRAMES }, 160, 1],
-    [{ coder: B_FRAMES, size: "320x180" }, 320, 1],
-    [{ size: "240x160" }, 240, 0],
-  ]) {
-    await encoder.close("SIGKILL");
-    encoder = later(send(rtmp(room), options));
-    await until(`${transcoders} transcoders`, () => mixers("pictures").length === transcoders);
-    await until(`a width of ${width}`, async () => (await viewer.received()).width === width);
-    await followsSourceRate(viewer);
-  }
-});
+    for (const [options, width, transcoders] of [
+      [{ coder: B_FRAMES }, 160, 1],
+      [{ coder: B_FRAMES, size: "320x180" }, 320, 1],
+      [{ size: "240x160" }, 240, 0],
+    ]) {
+      await encoder.close("SIGKILL");
+      encoder = later(send(rtmp(room), options));
+      await until(`${transcoders} transcoders`, () => mixers("pictures").length === transcoders);
+      await until(`a width of ${width}`, async () => (await viewer.received()).width === width);
+      await followsSourceRate(viewer);
+    }
+  },
+);
 
 const ENHANCED = {
   HEVC: ["-c:v", "libx265", "-preset", "ultrafast", "-x265-params", "log-level=error"],
@@ -254,21 +276,25 @@ extended("MP3 in pulled HLS is heard everywhere", shared, async ({ room, later }
   await isHeardEverywhere(room, later, async () => pull(room, `${await serve(path, later)}/film.m3u8`));
 });
 
-extended("G.711 in pulled FLV stays with its video when half a minute comes at once", shared, async ({ room, later }) => {
-  const file = join(await folder(later), "film.flv");
-  await send(file, { seconds: 30, pace: [], more: ALAW }).text();
-  const burst = await readFile(file);
-  const server = createServer((_, answer) => answer.write(burst));
-  later({ close: async () => server.close().closeAllConnections() });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+extended(
+  "G.711 in pulled FLV stays with its video when half a minute comes at once",
+  shared,
+  async ({ room, later }) => {
+    const file = join(await folder(later), "film.flv");
+    await send(file, { seconds: 30, pace: [], more: ALAW }).text();
+    const burst = await readFile(file);
+    const server = createServer((_, answer) => answer.write(burst));
+    later({ close: async () => server.close().closeAllConnections() });
+    await once(server.listen(0, "127.0.0.1"), "listening");
 
-  await pull(room, `http://127.0.0.1:${server.address().port}/film.flv`);
-  later({ close: () => ask("DELETE", `/streams/${room}`) });
-  await until("audio and video of the last second", async () => {
-    const { video, audio } = await probe(`${shared.node.http}/live/${room}.flv`, 0.3, ["-analyzeduration", "100000"]);
-    return [video, audio].every((packets) => Number(packets[0].dts_time) > 28);
-  });
-});
+    await pull(room, `http://127.0.0.1:${server.address().port}/film.flv`);
+    later({ close: () => ask("DELETE", `/streams/${room}`) });
+    await until("audio and video of the last second", async () => {
+      const { video, audio } = await probe(`${shared.node.http}/live/${room}.flv`, 0.3, ["-analyzeduration", "100000"]);
+      return [video, audio].every((packets) => Number(packets[0].dts_time) > 28);
+    });
+  },
+);
 
 scenario("audio goes on after its transcoder was killed", shared, async ({ room, later }) => {
   await noMixers("aac");
@@ -281,33 +307,52 @@ scenario("audio goes on after its transcoder was killed", shared, async ({ room,
   assert.equal(await faultsOf(room), "");
 });
 
-extended("without the mixer, video goes on and the stream's faults say what is missing", shared, async ({ room, later }) => {
-  const program = join(await folder(later), "stoa");
-  assert.equal(spawnSync("cp", [STOA, program]).status, 0);
-  const node = await StoaNode.start({ program, env: OPEN_STREAMS });
-  later({ log: node.log, close: () => node.stop() });
+extended(
+  "without the mixer, video goes on and the stream's faults say what is missing",
+  shared,
+  async ({ room, later }) => {
+    const program = join(await folder(later), "stoa");
+    assert.equal(spawnSync("cp", [STOA, program]).status, 0);
+    const node = await StoaNode.start({ program, env: OPEN_STREAMS });
+    later({ log: node.log, close: () => node.stop() });
 
-  later(send(rtmp(room, node), { coder: B_FRAMES, more: ALAW }));
-  await isLive(node, room);
-  const seen = await probe(`${node.http}/live/${room}.flv`, 1);
-  assert.deepEqual(seen.streams.map((one) => one.codec_name), ["h264"]);
-  assert.equal(later(await watch(room, node)).answer.status, 501);
-  assert.match(await faultsOf(room, node), /G.711 audio is dropped: .* not installed,.* for WebRTC: .* not installed/);
-});
+    later(send(rtmp(room, node), { coder: B_FRAMES, more: ALAW }));
+    await isLive(node, room);
+    const seen = await probe(`${node.http}/live/${room}.flv`, 1);
+    assert.deepEqual(
+      seen.streams.map((one) => one.codec_name),
+      ["h264"],
+    );
+    assert.equal(later(await watch(room, node)).answer.status, 501);
+    assert.match(
+      await faultsOf(room, node),
+      /G.711 audio is dropped: .* not installed,.* for WebRTC: .* not installed/,
+    );
+  },
+);
 
-extended("in a cluster, the origin transcodes the audio, and each node with WHEP viewers the video", shared, async ({ room, later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ env: OPEN_STREAMS, announced: [] })));
-  await cluster.linked();
-  const [origin, edge] = cluster.all;
-  const balancer = later(await Balancer.start(cluster.all, { silenceMs: 30_000 }));
+extended(
+  "in a cluster, the origin transcodes the audio, and each node with WHEP viewers the video",
+  shared,
+  async ({ room, later }) => {
+    const cluster = later(await Cluster.start(3, () => ({ env: OPEN_STREAMS, announced: [] })));
+    await cluster.linked();
+    const [origin, edge] = cluster.all;
+    const balancer = later(await Balancer.start(cluster.all, { silenceMs: 30_000 }));
 
-  balancer.prefer(edge);
-  await isHeardEverywhere(room, later, () => later(send(rtmp(room, origin), { coder: B_FRAMES, more: ALAW })), balancer);
-  await followsSourceRate(later(await watch(room, balancer)));
+    balancer.prefer(edge);
+    await isHeardEverywhere(
+      room,
+      later,
+      () => later(send(rtmp(room, origin), { coder: B_FRAMES, more: ALAW })),
+      balancer,
+    );
+    await followsSourceRate(later(await watch(room, balancer)));
 
-  const counts = (mode) => cluster.all.map((node) => mixers(mode, node).length);
-  assert.deepEqual({ audio: counts("aac"), video: counts("pictures") }, { audio: [1, 0, 0], video: [0, 1, 0] });
-});
+    const counts = (mode) => cluster.all.map((node) => mixers(mode, node).length);
+    assert.deepEqual({ audio: counts("aac"), video: counts("pictures") }, { audio: [1, 0, 0], video: [0, 1, 0] });
+  },
+);
 
 extended("wide pixels become square ones for WHEP, also without B-frames", shared, async ({ room, later }) => {
   await noMixers("pictures");
@@ -317,7 +362,9 @@ extended("wide pixels become square ones for WHEP, also without B-frames", share
   await framesGrow(viewer);
 
   const size = await viewer.page.evaluate(async () => {
-    const { frameWidth, frameHeight } = [...(await window.peer.getStats()).values()].find((report) => report.frameWidth);
+    const { frameWidth, frameHeight } = [...(await window.peer.getStats()).values()].find(
+      (report) => report.frameWidth,
+    );
     return [frameWidth, frameHeight];
   });
   assert.deepEqual(size, [256, 144]);

@@ -18,7 +18,9 @@ import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, push } from "./kit/stream.mjs";
 
 const run = promisify(execFile);
-const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" } } });
+const shared = stage({
+  node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" } },
+});
 const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 
 const PACKET_BYTES = 188;
@@ -26,23 +28,37 @@ const PACKET_BYTES = 188;
 const SECONDS = 2;
 const X264 = ["-c:v", "libx264", "-preset", "veryfast"];
 
-const byFfmpeg = (coder, more = []) => (file) =>
-  push(file, { size: "160x120", seconds: SECONDS, pace: [], format: "mpegts", coder, more: ["-g", "10", ...more] }).ended;
+const byFfmpeg =
+  (coder, more = []) =>
+  (file) =>
+    push(file, { size: "160x120", seconds: SECONDS, pace: [], format: "mpegts", coder, more: ["-g", "10", ...more] })
+      .ended;
 
 /** GStreamer's muxer, with frames from ffmpeg. */
 async function byGstreamer(file) {
   await byFfmpeg(X264)(`${file}.in`);
   const tracks = "in. ! video/x-h264 ! queue ! h264parse ! mux. in. ! audio/mpeg ! queue ! aacparse ! mux.";
-  await run("gst-launch-1.0", `-q filesrc location=${file}.in ! tsdemux name=in mpegtsmux name=mux ! filesink location=${file} ${tracks}`.split(" "));
+  await run(
+    "gst-launch-1.0",
+    `-q filesrc location=${file}.in ! tsdemux name=in mpegtsmux name=mux ! filesink location=${file} ${tracks}`.split(
+      " ",
+    ),
+  );
 }
 
 /** Loses a packet of frame 14, repeats one of frame 22, and cuts one of frame 34 short. */
 function damage(bytes) {
-  const packets = Array.from({ length: bytes.length / PACKET_BYTES }, (_, at) => bytes.subarray(at * PACKET_BYTES, (at + 1) * PACKET_BYTES));
+  const packets = Array.from({ length: bytes.length / PACKET_BYTES }, (_, at) =>
+    bytes.subarray(at * PACKET_BYTES, (at + 1) * PACKET_BYTES),
+  );
   const payloadOf = (packet) => packet.subarray(packet[3] & 0x20 ? 5 + packet[4] : 4);
   const beginsFrame = (packet) => packet[1] & 0x40 && payloadOf(packet).toString("hex", 0, 4) === "000001e0";
   const frames = packets.filter(beginsFrame);
-  const damaged = new Map([[frames[14], []], [frames[22], [frames[22], frames[22]]], [frames[34], [frames[34].subarray(0, 100)]]]);
+  const damaged = new Map([
+    [frames[14], []],
+    [frames[22], [frames[22], frames[22]]],
+    [frames[34], [frames[34].subarray(0, 100)]],
+  ]);
   return Buffer.concat(packets.flatMap((packet) => damaged.get(packet) ?? [packet]));
 }
 
@@ -55,14 +71,22 @@ async function pull({ room, later }, make, change = (bytes) => bytes) {
   const segment = change(await readFile(file));
 
   let sequence = 0;
-  const playlist = () => `#EXTM3U\n#EXT-X-TARGETDURATION:${SECONDS}\n#EXT-X-MEDIA-SEQUENCE:${sequence++}\n#EXTINF:${SECONDS},\nfilm.ts\n`;
+  const playlist = () =>
+    `#EXTM3U\n#EXT-X-TARGETDURATION:${SECONDS}\n#EXT-X-MEDIA-SEQUENCE:${sequence++}\n#EXTINF:${SECONDS},\nfilm.ts\n`;
   const server = createServer((request, answer) => answer.end(request.url.endsWith(".ts") ? segment : playlist()));
   later({ close: async () => server.close() });
   await once(server.listen(0, "127.0.0.1"), "listening");
 
   const source = `http://127.0.0.1:${server.address().port}/film.m3u8`;
-  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}`, "content-type": "application/json" };
-  const created = await fetch(`${shared.node.http}/v1/streams`, { method: "POST", headers, body: JSON.stringify({ stream: room, source }) });
+  const headers = {
+    authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}`,
+    "content-type": "application/json",
+  };
+  const created = await fetch(`${shared.node.http}/v1/streams`, {
+    method: "POST",
+    headers,
+    body: JSON.stringify({ stream: room, source }),
+  });
   assert.equal(created.status, 201);
   later({ close: () => fetch(`${shared.node.http}/v1/streams/${room}`, { method: "DELETE", headers }) });
   await isLive(shared.node, room);
@@ -71,7 +95,22 @@ async function pull({ room, later }, make, change = (bytes) => bytes) {
 
 /** The checksums of the first decoded pictures. */
 async function pictures(input, count) {
-  const args = ["-v", "error", "-analyzeduration", "500000", "-i", input, "-an", "-frames:v", `${count}`, "-fps_mode", "passthrough", "-f", "framemd5", "-"];
+  const args = [
+    "-v",
+    "error",
+    "-analyzeduration",
+    "500000",
+    "-i",
+    input,
+    "-an",
+    "-frames:v",
+    `${count}`,
+    "-fps_mode",
+    "passthrough",
+    "-f",
+    "framemd5",
+    "-",
+  ];
   return (await run(newFfmpeg(), args)).stdout.match(/\b[0-9a-f]{32}$/gm);
 }
 
@@ -84,7 +123,10 @@ async function assertIntact(stream, file, count) {
   return numbers;
 }
 
-const faultsOf = async (stream) => JSON.stringify((await ask(shared.node, "GET", "/v1/streams")).body.lives.find((live) => live.stream === stream).faults ?? []);
+const faultsOf = async (stream) =>
+  JSON.stringify(
+    (await ask(shared.node, "GET", "/v1/streams")).body.lives.find((live) => live.stream === stream).faults ?? [],
+  );
 const reports = (stream, pattern) => until(`the fault ${pattern}`, async () => pattern.test(await faultsOf(stream)));
 
 async function counted(name) {
@@ -99,16 +141,20 @@ const DAMAGED = [
   [extended, "GStreamer's H.264", byGstreamer],
 ];
 for (const [kind, name, make] of DAMAGED) {
-  kind(`of ${name} that loses packets, viewers get only intact pictures, and the loss is reported`, shared, async (context) => {
-    const counters = ["stoa_ts_gaps_total", "stoa_ts_duplicates_total", "stoa_ts_frames_dropped_total"];
-    const before = await Promise.all(counters.map(counted));
-    const file = await pull(context, make, damage);
+  kind(
+    `of ${name} that loses packets, viewers get only intact pictures, and the loss is reported`,
+    shared,
+    async (context) => {
+      const counters = ["stoa_ts_gaps_total", "stoa_ts_duplicates_total", "stoa_ts_frames_dropped_total"];
+      const before = await Promise.all(counters.map(counted));
+      const file = await pull(context, make, damage);
 
-    // At most 24 frames in a row are undamaged.
-    await assertIntact(context.room, file, 30);
-    await reports(context.room, /packets of the transport stream are lost/);
-    for (const [at, counter] of counters.entries()) assert.ok((await counted(counter)) > before[at], counter);
-  });
+      // At most 24 frames in a row are undamaged.
+      await assertIntact(context.room, file, 30);
+      await reports(context.room, /packets of the transport stream are lost/);
+      for (const [at, counter] of counters.entries()) assert.ok((await counted(counter)) > before[at], counter);
+    },
+  );
 }
 
 extended("every picture arrives although the clock wraps within the film", shared, async (context) => {
@@ -116,7 +162,10 @@ extended("every picture arrives although the clock wraps within the film", share
   const file = await pull(context, byFfmpeg(X264, ["-output_ts_offset", "95441.3"]));
   const numbers = await assertIntact(context.room, file, 60);
 
-  assert.deepEqual(numbers, numbers.map((_, at) => (numbers[0] + at) % (SECONDS * 25)));
+  assert.deepEqual(
+    numbers,
+    numbers.map((_, at) => (numbers[0] + at) % (SECONDS * 25)),
+  );
   assert.equal(await faultsOf(context.room), "[]");
 });
 

@@ -76,191 +76,232 @@ async function say({ page }, words) {
 async function painted(target, format, clip) {
   const path = join(scratch, "painted.png");
   const png = Buffer.from(await target.screenshot({ path, clip }));
-  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-f", "rawvideo", "-pix_fmt", format, "-"], { encoding: "buffer" });
+  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-f", "rawvideo", "-pix_fmt", format, "-"], {
+    encoding: "buffer",
+  });
   return { pixels: new Uint8ClampedArray(stdout), width: png.readUInt32BE(16), height: png.readUInt32BE(20) };
 }
 
-scenario("a host announces a stream, and a viewer sees that, shares it, watches, and keeps the volume", shared, async ({ room: stream, later }) => {
-  const host = await visit(`${pathOf(stream)}&ticket=own#token=${await hostToken(stream)}`, later, { identity: "host" });
-  const { page } = host;
-  await host.reads("Not live yet.");
-  assert.equal(new URL(page.url()).hash, "", "the token stays in the address");
+scenario(
+  "a host announces a stream, and a viewer sees that, shares it, watches, and keeps the volume",
+  shared,
+  async ({ room: stream, later }) => {
+    const host = await visit(`${pathOf(stream)}&ticket=own#token=${await hostToken(stream)}`, later, {
+      identity: "host",
+    });
+    const { page } = host;
+    await host.reads("Not live yet.");
+    assert.equal(new URL(page.url()).hash, "", "the token stays in the address");
 
-  await enter(host, "button::-p-text(Edit)");
-  await (await page.waitForSelector("[name=title]")).type("Evening <b>talk</b>");
-  await page.type("dialog [name=description]", "Why the tide comes twice a day.");
-  await page.$eval("[name=start]", (field) => {
-    const inTwoHours = new Date(Date.now() + (120 - new Date().getTimezoneOffset()) * 60_000);
-    field.value = inTwoHours.toISOString().slice(0, 16);
-    field.dispatchEvent(new Event("input"));
-  });
-  await looksRight(host, "edit");
-  await enter(host, "[type=submit]");
-  for (const words of ["Evening <b>talk</b>", "in 2 hours"]) await host.reads(words);
-  assert.match(await page.$eval(".watch-description", ({ textContent }) => textContent), /^Why the tide/);
-  await looksRight(host, "waiting");
+    await enter(host, "button::-p-text(Edit)");
+    await (await page.waitForSelector("[name=title]")).type("Evening <b>talk</b>");
+    await page.type("dialog [name=description]", "Why the tide comes twice a day.");
+    await page.$eval("[name=start]", (field) => {
+      const inTwoHours = new Date(Date.now() + (120 - new Date().getTimezoneOffset()) * 60_000);
+      field.value = inTwoHours.toISOString().slice(0, 16);
+      field.dispatchEvent(new Event("input"));
+    });
+    await looksRight(host, "edit");
+    await enter(host, "[type=submit]");
+    for (const words of ["Evening <b>talk</b>", "in 2 hours"]) await host.reads(words);
+    assert.match(await page.$eval(".watch-description", ({ textContent }) => textContent), /^Why the tide/);
+    await looksRight(host, "waiting");
 
-  await enter(host, "button::-p-text(Share)");
-  const link = await (await page.waitForSelector("[name=link]")).evaluate(({ value }) => value);
-  assert.equal(link, shared.node.http + pathOf(stream));
-  const code = await painted(await page.$(".watch-qr"), "rgba");
-  assert.equal(jsQR(code.pixels, code.width, code.height)?.data, link);
-  const embed = await page.$eval("[name=embed]", ({ value }) => value);
-  await looksRight(host, "share");
-  await page.keyboard.press("Escape");
+    await enter(host, "button::-p-text(Share)");
+    const link = await (await page.waitForSelector("[name=link]")).evaluate(({ value }) => value);
+    assert.equal(link, shared.node.http + pathOf(stream));
+    const code = await painted(await page.$(".watch-qr"), "rgba");
+    assert.equal(jsQR(code.pixels, code.width, code.height)?.data, link);
+    const embed = await page.$eval("[name=embed]", ({ value }) => value);
+    await looksRight(host, "share");
+    await page.keyboard.press("Escape");
 
-  const encoder = later(push(rtmp(shared.node, stream), SMALL));
-  await plays(host, 320, 1);
-  for (const words of ["1 watching", "Started 1 min ago"]) await host.reads(words);
-  const sound = () => page.$eval("video", ({ volume, muted }) => ({ volume, muted }));
-  for (const key of ["ArrowDown", "ArrowDown", "ArrowDown", "m"]) await page.keyboard.press(key);
-  await page.reload();
-  await plays(host, 320, 1);
-  assert.deepEqual(await sound(), { volume: 0.7, muted: true });
-  assert.equal(await page.$(".screen-wake:not([hidden])"), null, "who muted by choice is not asked to turn audio on");
+    const encoder = later(push(rtmp(shared.node, stream), SMALL));
+    await plays(host, 320, 1);
+    for (const words of ["1 watching", "Started 1 min ago"]) await host.reads(words);
+    const sound = () => page.$eval("video", ({ volume, muted }) => ({ volume, muted }));
+    for (const key of ["ArrowDown", "ArrowDown", "ArrowDown", "m"]) await page.keyboard.press(key);
+    await page.reload();
+    await plays(host, 320, 1);
+    assert.deepEqual(await sound(), { volume: 0.7, muted: true });
+    assert.equal(await page.$(".screen-wake:not([hidden])"), null, "who muted by choice is not asked to turn audio on");
 
-  // Like a phone that saves power, this browser plays nothing before a press.
-  const waiting = await visit("/healthz", later, { identity: "waiting" });
-  await waiting.page.evaluateOnNewDocument(() => {
-    HTMLMediaElement.prototype.play = () => Promise.reject(new DOMException("", "NotAllowedError"));
-  });
-  await waiting.page.goto(link);
-  await until("the stream's still", () => waiting.page.$eval(".screen-still:not([hidden])", ({ naturalWidth }) => naturalWidth === 320));
-  await waiting.page.screenshot({ path: join(OUT, "watch-still.png") });
-  await waiting.page.goto("about:blank");
+    // Like a phone that saves power, this browser plays nothing before a press.
+    const waiting = await visit("/healthz", later, { identity: "waiting" });
+    await waiting.page.evaluateOnNewDocument(() => {
+      HTMLMediaElement.prototype.play = () => Promise.reject(new DOMException("", "NotAllowedError"));
+    });
+    await waiting.page.goto(link);
+    await until("the stream's still", () =>
+      waiting.page.$eval(".screen-still:not([hidden])", ({ naturalWidth }) => naturalWidth === 320),
+    );
+    await waiting.page.screenshot({ path: join(OUT, "watch-still.png") });
+    await waiting.page.goto("about:blank");
 
-  const site = await visit("/healthz", later, { identity: "site" });
-  await site.page.goto(`${shared.chromium.pages.origin}/index.html`);
-  await site.page.setContent(embed.replace("?", "?lang=de&amp;autoplay&amp;"));
-  const frame = await (await site.page.waitForSelector("iframe")).contentFrame();
-  await until("the embedded player to play", () => frame.$eval("stoa-player", ({ video }) => video.played.length > 0));
-  await frame.waitForSelector("stoa-player >>> [aria-label=Vollbild]");
+    const site = await visit("/healthz", later, { identity: "site" });
+    await site.page.goto(`${shared.chromium.pages.origin}/index.html`);
+    await site.page.setContent(embed.replace("?", "?lang=de&amp;autoplay&amp;"));
+    const frame = await (await site.page.waitForSelector("iframe")).contentFrame();
+    await until("the embedded player to play", () =>
+      frame.$eval("stoa-player", ({ video }) => video.played.length > 0),
+    );
+    await frame.waitForSelector("stoa-player >>> [aria-label=Vollbild]");
 
-  await encoder.close("SIGTERM");
-  await host.reads("The stream has ended.");
-  host.assertSound();
-});
+    await encoder.close("SIGTERM");
+    await host.reads("The stream has ended.");
+    host.assertSound();
+  },
+);
 
-scenario("viewers of a pushed stream chat, and its host deletes, mutes and bans from the lines", shared, async ({ room: stream, later }) => {
-  await putCard(shared.node, stream, { title: "Evening talk", description: "Why the tide comes twice a day.", chat: true });
-  const host = await visit(`${pathOf(stream)}#token=${await hostToken(stream)}`, later, { identity: "host" });
-  const viewer = await visit(pathOf(stream), later, { size: PHONE });
-  await (await viewer.page.waitForSelector(".talk-name input")).type("viewer-1\n");
-  for (const words of ["Good evening!", "an insult", "an advert"]) {
-    await say(viewer, words);
-    await host.reads(words);
-  }
-  assert.equal(await viewer.page.$(".talk-line button"), null);
-  const moderate = async (line, action) => {
-    await enter(host, `.talk-line:nth-child(${line}) button`);
-    await enter(host, `.talk-actions ::-p-text(${action})`);
-  };
+scenario(
+  "viewers of a pushed stream chat, and its host deletes, mutes and bans from the lines",
+  shared,
+  async ({ room: stream, later }) => {
+    await putCard(shared.node, stream, {
+      title: "Evening talk",
+      description: "Why the tide comes twice a day.",
+      chat: true,
+    });
+    const host = await visit(`${pathOf(stream)}#token=${await hostToken(stream)}`, later, { identity: "host" });
+    const viewer = await visit(pathOf(stream), later, { size: PHONE });
+    await (await viewer.page.waitForSelector(".talk-name input")).type("viewer-1\n");
+    for (const words of ["Good evening!", "an insult", "an advert"]) {
+      await say(viewer, words);
+      await host.reads(words);
+    }
+    assert.equal(await viewer.page.$(".talk-line button"), null);
+    const moderate = async (line, action) => {
+      await enter(host, `.talk-line:nth-child(${line}) button`);
+      await enter(host, `.talk-actions ::-p-text(${action})`);
+    };
 
-  await enter(host, ".talk-line > button");
-  await host.page.waitForSelector(".talk-actions");
-  await host.page.keyboard.press("Escape");
-  await host.page.waitForSelector(".talk-actions", { hidden: true });
+    await enter(host, ".talk-line > button");
+    await host.page.waitForSelector(".talk-actions");
+    await host.page.keyboard.press("Escape");
+    await host.page.waitForSelector(".talk-actions", { hidden: true });
 
-  await moderate(2, "Delete");
-  await until("the line to go", async () => !(await chatOf(viewer)).includes("an insult"));
-  assert.match(await chatOf(viewer), /Good evening!.*an advert/s);
+    await moderate(2, "Delete");
+    await until("the line to go", async () => !(await chatOf(viewer)).includes("an insult"));
+    assert.match(await chatOf(viewer), /Good evening!.*an advert/s);
 
-  await moderate(2, "Mute");
-  await host.reads("viewer-1 is muted.");
-  await say(viewer, "sorry");
-  await viewer.reads("A host has muted you");
-  await enter(host, "button::-p-text(Undo)");
-  await host.reads("viewer-1 can write again.");
-  await viewer.page.keyboard.press("Enter");
-  await host.reads("sorry");
+    await moderate(2, "Mute");
+    await host.reads("viewer-1 is muted.");
+    await say(viewer, "sorry");
+    await viewer.reads("A host has muted you");
+    await enter(host, "button::-p-text(Undo)");
+    await host.reads("viewer-1 can write again.");
+    await viewer.page.keyboard.press("Enter");
+    await host.reads("sorry");
 
-  later(push(rtmp(shared.node, stream), SMALL));
-  await host.reads("2 watching");
-  await enter(host, ".talk-line:nth-child(2) button");
-  await looksRight(host, "chat");
-  await enter(host, ".talk-actions ::-p-text(Ban)");
-  await viewer.reads("A host has removed you from the chat.");
-  await host.reads("No messages yet.");
+    later(push(rtmp(shared.node, stream), SMALL));
+    await host.reads("2 watching");
+    await enter(host, ".talk-line:nth-child(2) button");
+    await looksRight(host, "chat");
+    await enter(host, ".talk-actions ::-p-text(Ban)");
+    await viewer.reads("A host has removed you from the chat.");
+    await host.reads("No messages yet.");
 
-  const tab = await viewer.page.browserContext().newPage();
-  later({ close: () => tab.close() });
-  await tab.goto(`${viewer.page.url()}&lang=ar`);
-  await tab.waitForSelector("::-p-text(أزالك أحد المضيفين)");
-  assert.equal(await tab.evaluate(() => document.dir), "rtl");
-  await looksRight({ page: tab }, "arabic");
-  for (const one of [host, viewer]) one.assertSound();
-});
+    const tab = await viewer.page.browserContext().newPage();
+    later({ close: () => tab.close() });
+    await tab.goto(`${viewer.page.url()}&lang=ar`);
+    await tab.waitForSelector("::-p-text(أزالك أحد المضيفين)");
+    assert.equal(await tab.evaluate(() => document.dir), "rtl");
+    await looksRight({ page: tab }, "arabic");
+    for (const one of [host, viewer]) one.assertSound();
+  },
+);
 
-extended("a viewer chooses a lower quality, has it sharpened, and reads captions", shared, async ({ room: stream, later }) => {
-  const browser = later(await Browser.chromium(["--enable-unsafe-swiftshader"]));
-  later(push(rtmp(shared.node, stream), SMALL));
-  const viewer = await visit(pathOf(stream), later, { browser });
-  const { page } = viewer;
-  await plays(viewer, 320, 1);
+extended(
+  "a viewer chooses a lower quality, has it sharpened, and reads captions",
+  shared,
+  async ({ room: stream, later }) => {
+    const browser = later(await Browser.chromium(["--enable-unsafe-swiftshader"]));
+    later(push(rtmp(shared.node, stream), SMALL));
+    const viewer = await visit(pathOf(stream), later, { browser });
+    const { page } = viewer;
+    await plays(viewer, 320, 1);
 
-  await new LibraryClient(shared.node).ask("POST", `/v1/streams/${stream}/tasks`, { captions: { parameters: { language: "en" } } });
-  await page.keyboard.press("c");
-  await viewer.reads("High <tide> & low");
-  assert.equal(await page.$eval(".screen", ({ dataset }) => dataset.way), "whep");
-  await page.keyboard.press("c");
+    await new LibraryClient(shared.node).ask("POST", `/v1/streams/${stream}/tasks`, {
+      captions: { parameters: { language: "en" } },
+    });
+    await page.keyboard.press("c");
+    await viewer.reads("High <tide> & low");
+    assert.equal(await page.$eval(".screen", ({ dataset }) => dataset.way), "whep");
+    await page.keyboard.press("c");
 
-  await enter(viewer, "[aria-label='Picture in picture']");
-  await until("picture in picture", () => page.evaluate(() => document.pictureInPictureElement !== null));
-  await page.evaluate(() => document.exitPictureInPicture());
+    await enter(viewer, "[aria-label='Picture in picture']");
+    await until("picture in picture", () => page.evaluate(() => document.pictureInPictureElement !== null));
+    await page.evaluate(() => document.exitPictureInPicture());
 
-  await enter(viewer, "[aria-label=Settings]");
-  await page.waitForSelector("[name=quality][aria-busy=false]");
-  assert.deepEqual(await page.$$eval("[name=quality] option", (options) => options.map(({ text }) => text)), ["180p (original)", "90p", "Auto (follows your connection)"]);
-  const shows = (width) => until(`a picture ${width} wide`, async () => (await viewer.pictures())[0]?.width === width);
-  await page.select("[name=quality]", "90");
-  await shows(160);
-  await plays(viewer, 160, 1);
-  await looksRight(viewer, "settings");
+    await enter(viewer, "[aria-label=Settings]");
+    await page.waitForSelector("[name=quality][aria-busy=false]");
+    assert.deepEqual(await page.$$eval("[name=quality] option", (options) => options.map(({ text }) => text)), [
+      "180p (original)",
+      "90p",
+      "Auto (follows your connection)",
+    ]);
+    const shows = (width) =>
+      until(`a picture ${width} wide`, async () => (await viewer.pictures())[0]?.width === width);
+    await page.select("[name=quality]", "90");
+    await shows(160);
+    await plays(viewer, 160, 1);
+    await looksRight(viewer, "settings");
 
-  // The same frame, enlarged by the browser and by the page.
-  await page.$eval("video", (video) => video.pause());
-  await page.keyboard.press("Escape");
-  const plain = await painted(page, "gray", INSIDE_PICTURE);
-  await enter(viewer, "[aria-label=Settings]");
-  await (await page.waitForSelector("::-p-text(Upscale and sharpen)")).click();
-  await page.keyboard.press("Escape");
-  await until("the canvas to be drawn", () => page.$eval(".screen-upscaled", ({ width }) => width > 1000));
-  const sharp = await painted(page, "gray", INSIDE_PICTURE);
-  const mean = ({ pixels }, of) => pixels.reduce((sum, pixel, at) => sum + of(pixel, at), 0) / pixels.length;
-  const steepness = (picture) => mean(picture, (pixel, at) => (at % picture.width === 0 ? 0 : (pixel - picture.pixels[at - 1]) ** 2));
-  const distance = mean(sharp, (pixel, at) => Math.abs(pixel - plain.pixels[at]));
-  assert.ok(steepness(sharp) > 1.2 * steepness(plain), `edges: ${steepness(sharp)} against ${steepness(plain)}`);
-  assert.ok(distance < 5, `it is another picture: ${distance}`);
+    // The same frame, enlarged by the browser and by the page.
+    await page.$eval("video", (video) => video.pause());
+    await page.keyboard.press("Escape");
+    const plain = await painted(page, "gray", INSIDE_PICTURE);
+    await enter(viewer, "[aria-label=Settings]");
+    await (await page.waitForSelector("::-p-text(Upscale and sharpen)")).click();
+    await page.keyboard.press("Escape");
+    await until("the canvas to be drawn", () => page.$eval(".screen-upscaled", ({ width }) => width > 1000));
+    const sharp = await painted(page, "gray", INSIDE_PICTURE);
+    const mean = ({ pixels }, of) => pixels.reduce((sum, pixel, at) => sum + of(pixel, at), 0) / pixels.length;
+    const steepness = (picture) =>
+      mean(picture, (pixel, at) => (at % picture.width === 0 ? 0 : (pixel - picture.pixels[at - 1]) ** 2));
+    const distance = mean(sharp, (pixel, at) => Math.abs(pixel - plain.pixels[at]));
+    assert.ok(steepness(sharp) > 1.2 * steepness(plain), `edges: ${steepness(sharp)} against ${steepness(plain)}`);
+    assert.ok(distance < 5, `it is another picture: ${distance}`);
 
-  await enter(viewer, "[aria-label=Settings]");
-  await page.waitForSelector("[name=quality][aria-busy=false]");
-  await page.select("[name=quality]", "auto");
-  await until("it to play by HLS", () => page.$eval(".screen", ({ dataset }) => dataset.way === "hls"));
-  await page.select("[name=quality]", "source");
-  await shows(320);
-  await page.keyboard.press("Escape");
+    await enter(viewer, "[aria-label=Settings]");
+    await page.waitForSelector("[name=quality][aria-busy=false]");
+    await page.select("[name=quality]", "auto");
+    await until("it to play by HLS", () => page.$eval(".screen", ({ dataset }) => dataset.way === "hls"));
+    await page.select("[name=quality]", "source");
+    await shows(320);
+    await page.keyboard.press("Escape");
 
-  await page.setViewport({ width: PHONE.height, height: PHONE.width });
-  assert.deepEqual(await page.$eval(".screen", ({ offsetTop, offsetHeight }) => [offsetTop, offsetHeight]), [0, PHONE.width]);
-  viewer.assertSound();
-});
+    await page.setViewport({ width: PHONE.height, height: PHONE.width });
+    assert.deepEqual(await page.$eval(".screen", ({ offsetTop, offsetHeight }) => [offsetTop, offsetHeight]), [
+      0,
+      PHONE.width,
+    ]);
+    viewer.assertSound();
+  },
+);
 
-extended("Firefox is notified when the stream begins, and a click opens its page", shared, async ({ room: stream, later }) => {
-  const autopush = later(await Autopush.start());
-  const browser = later(await Browser.firefox({ prefs: autopush.prefs, args: ALERTS_ARGS, timeout: 120_000 }));
-  await putCard(shared.node, stream, { title: "Evening talk" });
-  const viewer = await visit(pathOf(stream), later, { browser });
+extended(
+  "Firefox is notified when the stream begins, and a click opens its page",
+  shared,
+  async ({ room: stream, later }) => {
+    const autopush = later(await Autopush.start());
+    const browser = later(await Browser.firefox({ prefs: autopush.prefs, args: ALERTS_ARGS, timeout: 120_000 }));
+    await putCard(shared.node, stream, { title: "Evening talk" });
+    const viewer = await visit(pathOf(stream), later, { browser });
 
-  // With the mouse: browsers grant notifications only after a real click.
-  await viewer.reads("Notify me");
-  await viewer.page.click(".screen-words button");
-  await viewer.reads("You will be notified");
-  await viewer.page.reload();
-  await viewer.reads("You will be notified");
-  await viewer.page.goto(`${shared.node.http}/healthz`);
+    // With the mouse: browsers grant notifications only after a real click.
+    await viewer.reads("Notify me");
+    await viewer.page.click(".screen-words button");
+    await viewer.reads("You will be notified");
+    await viewer.page.reload();
+    await viewer.reads("You will be notified");
+    await viewer.page.goto(`${shared.node.http}/healthz`);
 
-  later(push(rtmp(shared.node, stream), SMALL));
-  await clickAlert(browser, "The stream has started.");
-  await until("its page to open", async () => (await browser.puppet.pages()).some((page) => page.url() === shared.node.http + pathOf(stream)));
-  assert.deepEqual(autopush.faults, []);
-});
+    later(push(rtmp(shared.node, stream), SMALL));
+    await clickAlert(browser, "The stream has started.");
+    await until("its page to open", async () =>
+      (await browser.puppet.pages()).some((page) => page.url() === shared.node.http + pathOf(stream)),
+    );
+    assert.deepEqual(autopush.faults, []);
+  },
+);

@@ -29,84 +29,125 @@ async function tracksOf(room, identity) {
   return (await service.getParticipant(room, identity)).tracks;
 }
 
-for (const [mode, single, declare] of [["single", true, scenario], ["dual", false, extended]]) {
-  declare(`a track changes to its backup codec for a subscriber that lacks the first, in ${mode} mode`, shared, async ({ room, later }) => {
-    const { node, chromium } = shared;
-    const ana = later(await chromium.join(node, room, "ana", { single }));
-    await ana.publish("camera", { videoCodec: "vp9" });
-    const ben = later(await chromium.join(node, room, "ben", { single }));
-    await ben.sees("ana");
-    assert.equal((await camera(ben)).codec, "video/VP9");
+for (const [mode, single, declare] of [
+  ["single", true, scenario],
+  ["dual", false, extended],
+]) {
+  declare(
+    `a track changes to its backup codec for a subscriber that lacks the first, in ${mode} mode`,
+    shared,
+    async ({ room, later }) => {
+      const { node, chromium } = shared;
+      const ana = later(await chromium.join(node, room, "ana", { single }));
+      await ana.publish("camera", { videoCodec: "vp9" });
+      const ben = later(await chromium.join(node, room, "ben", { single }));
+      await ben.sees("ana");
+      assert.equal((await camera(ben)).codec, "video/VP9");
 
-    const cleo = later(await chromium.participant("cleo"));
-    await cleo.run(forgetCodec, "VP9");
-    await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
-    await cleo.sees("ana");
-    await until("ben to get the backup", async () => (await camera(ben)).codec === "video/VP8");
-    await ben.sees("ana");
-    assert.deepEqual((await tracksOf(room, "ana")).map(({ mimeType }) => mimeType), ["video/VP8"]);
-    assert.deepEqual(Object.values(await ana.sent()).map(({ active }) => active), [false], "VP9 is stopped");
+      const cleo = later(await chromium.participant("cleo"));
+      await cleo.run(forgetCodec, "VP9");
+      await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
+      await cleo.sees("ana");
+      await until("ben to get the backup", async () => (await camera(ben)).codec === "video/VP8");
+      await ben.sees("ana");
+      assert.deepEqual(
+        (await tracksOf(room, "ana")).map(({ mimeType }) => mimeType),
+        ["video/VP8"],
+      );
+      assert.deepEqual(
+        Object.values(await ana.sent()).map(({ active }) => active),
+        [false],
+        "VP9 is stopped",
+      );
 
-    // The larger layer waits until ana's own estimate has risen, which takes long.
-    if (declare === extended) {
-      await until("ben to get the larger layer", async () => (await camera(ben)).width === 640);
-      await ben.run(() => window.room.remoteParticipants.get("ana").getTrackPublication("camera").setVideoQuality(0));
-      await until("ben to get the smaller layer", async () => (await camera(ben)).width === 320);
-    }
+      // The larger layer waits until ana's own estimate has risen, which takes long.
+      if (declare === extended) {
+        await until("ben to get the larger layer", async () => (await camera(ben)).width === 640);
+        await ben.run(() => window.room.remoteParticipants.get("ana").getTrackPublication("camera").setVideoQuality(0));
+        await until("ben to get the smaller layer", async () => (await camera(ben)).width === 320);
+      }
 
-    await ana.run(() => window.room.localParticipant.unpublishTrack(window.room.localParticipant.getTrackPublication("camera").track));
-    await cleo.event("trackUnpublished");
-  });
+      await ana.run(() =>
+        window.room.localParticipant.unpublishTrack(window.room.localParticipant.getTrackPublication("camera").track),
+      );
+      await cleo.event("trackUnpublished");
+    },
+  );
 
-  declare(`tracks that were muted before a subscriber came arrive, and play when unmuted, in ${mode} mode`, shared, async ({ room, later }) => {
-    const { node, chromium } = shared;
-    const ana = later(await chromium.join(node, room, "ana", { publish: ["camera", "microphone"], single }));
-    const setAll = (method) => ana.run((name) => Promise.all([...window.room.localParticipant.trackPublications.values()].map((one) => one[name]())).then(() => {}), method);
-    await until("both tracks", async () => (await tracksOf(room, "ana")).length === 2);
-    await ana.run(() => {
-      window.subscribed = new Set();
-      window.room.on("localTrackSubscribed", ({ source }) => window.subscribed.add(source));
-    });
-    await setAll("mute");
-    await until("both to be muted", async () => (await tracksOf(room, "ana")).every(({ muted }) => muted));
+  declare(
+    `tracks that were muted before a subscriber came arrive, and play when unmuted, in ${mode} mode`,
+    shared,
+    async ({ room, later }) => {
+      const { node, chromium } = shared;
+      const ana = later(await chromium.join(node, room, "ana", { publish: ["camera", "microphone"], single }));
+      const setAll = (method) =>
+        ana.run(
+          (name) =>
+            Promise.all([...window.room.localParticipant.trackPublications.values()].map((one) => one[name]())).then(
+              () => {},
+            ),
+          method,
+        );
+      await until("both tracks", async () => (await tracksOf(room, "ana")).length === 2);
+      await ana.run(() => {
+        window.subscribed = new Set();
+        window.room.on("localTrackSubscribed", ({ source }) => window.subscribed.add(source));
+      });
+      await setAll("mute");
+      await until("both to be muted", async () => (await tracksOf(room, "ana")).every(({ muted }) => muted));
 
-    const ben = later(await chromium.join(node, room, "ben", { single }));
-    await until("packets of both", async () => {
-      const { camera, microphone } = (await ben.received()).ana;
-      return camera.packets > 0 && microphone.packets > 0;
-    });
-    await until("ana to be told of her subscriber", () => ana.run(() => window.subscribed.size === 2));
+      const ben = later(await chromium.join(node, room, "ben", { single }));
+      await until("packets of both", async () => {
+        const { camera, microphone } = (await ben.received()).ana;
+        return camera.packets > 0 && microphone.packets > 0;
+      });
+      await until("ana to be told of her subscriber", () => ana.run(() => window.subscribed.size === 2));
 
-    await setAll("unmute");
-    await ben.sees("ana");
-    await ben.hears("ana");
-  });
+      await setAll("unmute");
+      await ben.sees("ana");
+      await ben.hears("ana");
+    },
+  );
 }
 
-extended("simulcast layers that a backup codec has replaced stay stopped when others join", shared, async ({ room, later }) => {
-  const { node, chromium } = shared;
-  const ana = later(await chromium.join(node, room, "ana"));
-  await ana.publish("camera", { videoCodec: "h264" });
-  const cleo = later(await chromium.participant("cleo"));
-  await cleo.run(forgetCodec, "H264");
-  await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
-  await cleo.sees("ana");
-  assert.equal((await camera(cleo)).codec, "video/VP8");
+extended(
+  "simulcast layers that a backup codec has replaced stay stopped when others join",
+  shared,
+  async ({ room, later }) => {
+    const { node, chromium } = shared;
+    const ana = later(await chromium.join(node, room, "ana"));
+    await ana.publish("camera", { videoCodec: "h264" });
+    const cleo = later(await chromium.participant("cleo"));
+    await cleo.run(forgetCodec, "H264");
+    await cleo.connect(node.next().ws, await joinToken(room, "cleo"), { single: false });
+    await cleo.sees("ana");
+    assert.equal((await camera(cleo)).codec, "video/VP8");
 
-  // Ana negotiates again to receive it.
-  await cleo.publish("microphone");
-  await ana.hears("cleo");
-  await until("H.264 to be stopped", async () => Object.values(await ana.sent()).every(({ active }) => !active));
-});
+    // Ana negotiates again to receive it.
+    await cleo.publish("microphone");
+    await ana.hears("cleo");
+    await until("H.264 to be stopped", async () => Object.values(await ana.sent()).every(({ active }) => !active));
+  },
+);
 
 extended("aiortc plays tracks that were muted when it came", shared, async ({ room, later }) => {
   const ana = later(await shared.chromium.join(shared.node, room, "ana", { publish: ["camera", "microphone"] }));
-  const enable = (is) => ana.run((is) => Promise.all([window.room.localParticipant.setCameraEnabled(is), window.room.localParticipant.setMicrophoneEnabled(is)]).then(() => {}), is);
+  const enable = (is) =>
+    ana.run(
+      (is) =>
+        Promise.all([
+          window.room.localParticipant.setCameraEnabled(is),
+          window.room.localParticipant.setMicrophoneEnabled(is),
+        ]).then(() => {}),
+      is,
+    );
   await until("both tracks", async () => (await tracksOf(room, "ana")).length === 2);
   await enable(false);
   await until("both to be muted", async () => (await tracksOf(room, "ana")).every(({ muted }) => muted));
 
-  const viewer = later(new Puppet("whep_aiortc.py", [`${shared.node.next().http}/whep/${room}`, await joinToken(room, "viewer")]));
+  const viewer = later(
+    new Puppet("whep_aiortc.py", [`${shared.node.next().http}/whep/${room}`, await joinToken(room, "viewer")]),
+  );
   assert.equal((await viewer.ask("start")).status, 201);
   await until("silence", async () => (await viewer.ask("received")).samples > 0);
   await enable(true);

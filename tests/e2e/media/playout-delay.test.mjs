@@ -41,8 +41,12 @@ extended("video waits for the playout delay in the token that opened its room", 
   await assertDelayed(context, await token.toJwt());
 });
 
-extended("video waits for the playout delay that its room was created with, also with agents", shared, async (context) => {
-  const options = { name: context.room, minPlayoutDelay, agents: [{ agentName: "absent" }] };
-  await new RoomServiceClient(shared.node.http, KEY, SECRET).createRoom(options);
-  await assertDelayed(context);
-});
+extended(
+  "video waits for the playout delay that its room was created with, also with agents",
+  shared,
+  async (context) => {
+    const options = { name: context.room, minPlayoutDelay, agents: [{ agentName: "absent" }] };
+    await new RoomServiceClient(shared.node.http, KEY, SECRET).createRoom(options);
+    await assertDelayed(context);
+  },
+);

@@ -39,55 +39,67 @@ async function backFromProvider(subject) {
 
 const finish = (node, body) => rest(node, "POST", "/console/oidc/finish", { body });
 
-scenario("the first operator is made by a command, and its session is good on every node until it signs out", shared, async () => {
-  assert.deepEqual(await ok(one, "GET", "/console/sign-in"), { provider: "School" });
-  const first = (await stoa("operator", "add", "Lead", "--role", "admin", "--url", one.http)).trim();
-  await assert.rejects(stoa("operator", "add", "lead", "--role", "viewer", "--url", two.http), /another operator has the name lead/);
+scenario(
+  "the first operator is made by a command, and its session is good on every node until it signs out",
+  shared,
+  async () => {
+    assert.deepEqual(await ok(one, "GET", "/console/sign-in"), { provider: "School" });
+    const first = (await stoa("operator", "add", "Lead", "--role", "admin", "--url", one.http)).trim();
+    await assert.rejects(
+      stoa("operator", "add", "lead", "--role", "viewer", "--url", two.http),
+      /another operator has the name lead/,
+    );
 
-  const token = await signIn(two, " LEAD", first);
-  for (const node of [three, one, two]) assert.equal((await ok(node, "GET", "/console/session", { token })).operator.role, "admin");
-  assert.equal((await ok(one, "GET", "/console/sign-in")).password, true);
-  assert.deepEqual(refusalOf(await look(one, `${token}x`)), [401, 1020]);
-  assert.equal((await rest(one, "GET", `/operators?access_token=${token}`)).status, 401);
+    const token = await signIn(two, " LEAD", first);
+    for (const node of [three, one, two])
+      assert.equal((await ok(node, "GET", "/console/session", { token })).operator.role, "admin");
+    assert.equal((await ok(one, "GET", "/console/sign-in")).password, true);
+    assert.deepEqual(refusalOf(await look(one, `${token}x`)), [401, 1020]);
+    assert.equal((await rest(one, "GET", `/operators?access_token=${token}`)).status, 401);
 
-  const other = await signIn(one, "lead", first);
-  await ok(one, "DELETE", "/console/session", { token });
-  assert.deepEqual([refusalOf(await look(three, token)), (await look(three, other)).status], [[401, 1020], 200]);
+    const other = await signIn(one, "lead", first);
+    await ok(one, "DELETE", "/console/session", { token });
+    assert.deepEqual([refusalOf(await look(three, token)), (await look(three, other)).status], [[401, 1020], 200]);
 
-  const second = (await stoa("operator", "reset-password", "lead", "--url", one.http)).trim();
-  assert.deepEqual(refusalOf(await look(two, other)), [401, 1020]);
-  assert.deepEqual(refusalOf(await tryPassword(two, "lead", first)), [401, 3040]);
-  await signIn(two, "lead", second);
-});
+    const second = (await stoa("operator", "reset-password", "lead", "--url", one.http)).trim();
+    assert.deepEqual(refusalOf(await look(two, other)), [401, 1020]);
+    assert.deepEqual(refusalOf(await tryPassword(two, "lead", first)), [401, 3040]);
+    await signIn(two, "lead", second);
+  },
+);
 
-scenario("the provider's groups and the list of users give roles, and any node finishes the sign-in", shared, async () => {
-  provider.people.set("1", { email: "Head@example.org", email_verified: true, groups: ["staff"] });
-  provider.people.set("2", { email: "helpdesk@example.org", email_verified: true, groups: ["staff", "support"] });
-  provider.people.set("3", { email: "head@example.org", email_verified: false });
-  const signInAs = async (subject) => finish(three, await backFromProvider(subject));
+scenario(
+  "the provider's groups and the list of users give roles, and any node finishes the sign-in",
+  shared,
+  async () => {
+    provider.people.set("1", { email: "Head@example.org", email_verified: true, groups: ["staff"] });
+    provider.people.set("2", { email: "helpdesk@example.org", email_verified: true, groups: ["staff", "support"] });
+    provider.people.set("3", { email: "head@example.org", email_verified: false });
+    const signInAs = async (subject) => finish(three, await backFromProvider(subject));
 
-  const { operator: head } = (await signInAs("1")).body;
-  assert.deepEqual([head.name, head.role, head.signIn], ["head@example.org", "admin", "oidc"]);
-  const stranger = await signInAs("3");
-  assert.deepEqual(refusalOf(stranger), [403, 1022]);
-  assert.match(stranger.body.detail, /subject "3", no verified address, and no claim "groups"/);
-  assert.deepEqual(refusalOf(await tryPassword(one, "head@example.org", "no password at all")), [401, 3040]);
+    const { operator: head } = (await signInAs("1")).body;
+    assert.deepEqual([head.name, head.role, head.signIn], ["head@example.org", "admin", "oidc"]);
+    const stranger = await signInAs("3");
+    assert.deepEqual(refusalOf(stranger), [403, 1022]);
+    assert.match(stranger.body.detail, /subject "3", no verified address, and no claim "groups"/);
+    assert.deepEqual(refusalOf(await tryPassword(one, "head@example.org", "no password at all")), [401, 3040]);
 
-  const { token, operator } = (await signInAs("2")).body;
-  assert.deepEqual([operator.role, (await look(two, token)).status], ["moderator", 200]);
+    const { token, operator } = (await signInAs("2")).body;
+    assert.deepEqual([operator.role, (await look(two, token)).status], ["moderator", 200]);
 
-  provider.isUserInfoDown = true;
-  const unanswered = await signInAs("2");
-  provider.isUserInfoDown = false;
-  assert.deepEqual([refusalOf(unanswered), (await look(two, token)).status], [[502, 1023], 200]);
+    provider.isUserInfoDown = true;
+    const unanswered = await signInAs("2");
+    provider.isUserInfoDown = false;
+    assert.deepEqual([refusalOf(unanswered), (await look(two, token)).status], [[502, 1023], 200]);
 
-  provider.people.get("2").groups = [];
-  assert.deepEqual(refusalOf(await signInAs("2")), [403, 1022]);
-  assert.deepEqual(refusalOf(await look(two, token)), [401, 1020]);
+    provider.people.get("2").groups = [];
+    assert.deepEqual(refusalOf(await signInAs("2")), [403, 1022]);
+    assert.deepEqual(refusalOf(await look(two, token)), [401, 1020]);
 
-  await ok(one, "PATCH", "/operators/head@example.org", { token: adminToken(), body: { disabled: true } });
-  assert.match((await signInAs("1")).body.detail, /disabled/);
-});
+    await ok(one, "PATCH", "/operators/head@example.org", { token: adminToken(), body: { disabled: true } });
+    assert.match((await signInAs("1")).body.detail, /disabled/);
+  },
+);
 
 scenario("a code is good once, and only for the browser that started its sign-in", shared, async () => {
   provider.people.set("4", { groups: ["staff"] });

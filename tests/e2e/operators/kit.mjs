@@ -14,12 +14,21 @@ const CLIENT = { client_id: "stoa console", client_secret: "a secret: with 100% 
 
 /** A token as `stoa token` makes it for the console. */
 export const adminToken = () =>
-  chatToken({ sub: "installer", im: undefined, nodeAdmin: true, imAdmin: true, video: { roomCreate: true, roomList: true, roomAdmin: true, roomRecord: true } });
+  chatToken({
+    sub: "installer",
+    im: undefined,
+    nodeAdmin: true,
+    imAdmin: true,
+    video: { roomCreate: true, roomList: true, roomAdmin: true, roomRecord: true },
+  });
 
 export const passwordOf = (name) => `password of ${name}`;
 
 export async function addOperator(node, name, role) {
-  const added = await rest(node, "POST", "/operators", { token: adminToken(), body: { name, role, password: passwordOf(name) } });
+  const added = await rest(node, "POST", "/operators", {
+    token: adminToken(),
+    body: { name, role, password: passwordOf(name) },
+  });
   assert.equal(added.status, 201, JSON.stringify(added.body));
 }
 
@@ -31,7 +40,11 @@ export async function signIn(node, name, password = passwordOf(name)) {
 /** A call of the server API's room service. The escaped dot must get past neither roles nor trail. */
 export async function roomCall(node, token, method, fields) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const answer = await fetch(`${node.http}/twirp/livekit%2ERoomService/${method}`, { method: "POST", headers, body: JSON.stringify(fields) });
+  const answer = await fetch(`${node.http}/twirp/livekit%2ERoomService/${method}`, {
+    method: "POST",
+    headers,
+    body: JSON.stringify(fields),
+  });
   return { status: answer.status, body: await answer.json() };
 }
 
@@ -81,7 +94,9 @@ export class IdentityProvider {
     const answer = provider.callback();
     this.server.on("request", (request, response) => {
       if (this.isUserInfoDown && request.url === "/me") return response.writeHead(503).end();
-      return request.url.startsWith("/interaction/") ? interact(provider, request, response) : answer(request, response);
+      return request.url.startsWith("/interaction/")
+        ? interact(provider, request, response)
+        : answer(request, response);
     });
   }
 
@@ -91,7 +106,11 @@ export class IdentityProvider {
     let next = new URL(url);
     while (next.origin === this.issuer) {
       const form = next.pathname.startsWith("/interaction/") ? { method: "POST", body: `subject=${subject}` } : {};
-      const answer = await fetch(next, { ...form, redirect: "manual", headers: { cookie: [...cookies.values()].join("; ") } });
+      const answer = await fetch(next, {
+        ...form,
+        redirect: "manual",
+        headers: { cookie: [...cookies.values()].join("; ") },
+      });
       assert.ok(answer.headers.has("location"), await answer.text());
 
       for (const cookie of answer.headers.getSetCookie()) cookies.set(cookie.split("=")[0], cookie.split(";")[0]);
@@ -114,10 +133,17 @@ async function interact(provider, request, response) {
   }
 
   const accountId = new URLSearchParams(await text(request)).get("subject");
-  if (!accountId) return provider.interactionFinished(request, response, { error: "access_denied", error_description: "No name was given." });
+  if (!accountId)
+    return provider.interactionFinished(request, response, {
+      error: "access_denied",
+      error_description: "No name was given.",
+    });
 
   const { params } = await provider.interactionDetails(request, response);
   const grant = new provider.Grant({ accountId, clientId: params.client_id });
   grant.addOIDCScope(params.scope);
-  await provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
+  await provider.interactionFinished(request, response, {
+    login: { accountId },
+    consent: { grantId: await grant.save() },
+  });
 }

@@ -15,13 +15,16 @@ const SCENARIOS_AT_ONCE = 4;
 /** How long the check looks at a difference that cannot go away. */
 const HOPELESS_MS = 500;
 
-const THREE_SENDS = parseScenario("three-sends", `
+const THREE_SENDS = parseScenario(
+  "three-sends",
+  `
 title: three sends
 steps:
   - app.open
   - app.send: {conversation: $chat, text: message $n}
     times: 3
-`);
+`,
+);
 
 describe("conformance", { concurrency: SCENARIOS_AT_ONCE }, () => {
   const shared = {};

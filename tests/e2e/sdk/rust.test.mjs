@@ -36,10 +36,11 @@ function start(command, options) {
   child.stdout.setEncoding("utf8").on("data", (part) => (printed += part));
 
   child.type = (line) => child.stdin.write(`${line}\n`);
-  child.prints = (text) => until(`the output "${text}"`, () => {
-    assert.ok(printed.includes(text), `it printed:\n${printed}${child.output}`);
-    return true;
-  });
+  child.prints = (text) =>
+    until(`the output "${text}"`, () => {
+      assert.ok(printed.includes(text), `it printed:\n${printed}${child.output}`);
+      return true;
+    });
   return child;
 }
 
@@ -68,43 +69,47 @@ scenario("the walk-through of the SDK's manual reaches its first screen", {}, as
   await app.prints(`${CHAT} (1 unread): "Hello, Ada"`);
 });
 
-scenario("the terminal chat talks over TLS, and sends later what was written without a connection", {}, async ({ later }) => {
-  const source = readFileSync(join(ROOT, "examples/terminal-chat/src/main.rs"), "utf8");
-  assert.ok(source.split("\n").length < TERMINAL_LINES_MAX);
+scenario(
+  "the terminal chat talks over TLS, and sends later what was written without a connection",
+  {},
+  async ({ later }) => {
+    const source = readFileSync(join(ROOT, "examples/terminal-chat/src/main.rs"), "utf8");
+    assert.ok(source.split("\n").length < TERMINAL_LINES_MAX);
 
-  const node = await startNode(later);
-  const { url, certificate } = await serveTls(node, later);
-  await signUp(node, "ada");
-  await enroll(node, ["bob"]);
-  const bob = later(await Chatter.connect(node, "bob"));
+    const node = await startNode(later);
+    const { url, certificate } = await serveTls(node, later);
+    await signUp(node, "ada");
+    await enroll(node, ["bob"]);
+    const bob = later(await Chatter.connect(node, "bob"));
 
-  const cwd = scratch();
-  const terminal = (env) => later(start([built("terminal-chat"), url, "ada"], { cwd, env }));
-  const trust = { SSL_CERT_FILE: certificate };
-  const password = { CHAT_PASSWORD: "password of ada" };
+    const cwd = scratch();
+    const terminal = (env) => later(start([built("terminal-chat"), url, "ada"], { cwd, env }));
+    const trust = { SSL_CERT_FILE: certificate };
+    const password = { CHAT_PASSWORD: "password of ada" };
 
-  const distrustful = terminal(password);
-  assert.equal(await distrustful.ended, 1);
-  assert.match(distrustful.output, /certificate/);
+    const distrustful = terminal(password);
+    assert.equal(await distrustful.ended, 1);
+    assert.match(distrustful.output, /certificate/);
 
-  const first = terminal({ ...trust, ...password });
-  first.type("/open bob\nhello");
-  await first.prints("[1] ada: hello");
-  await bob.send("ada", "你好\u001b[2J");
-  await first.prints("[2] bob: 你好 [2J");
-  first.stdin.end();
-  assert.equal(await first.ended, 0);
+    const first = terminal({ ...trust, ...password });
+    first.type("/open bob\nhello");
+    await first.prints("[1] ada: hello");
+    await bob.send("ada", "你好\u001b[2J");
+    await first.prints("[2] bob: 你好 [2J");
+    first.stdin.end();
+    assert.equal(await first.ended, 0);
 
-  // Without the certificate it cannot connect.
-  const offline = terminal({});
-  offline.type("/search 好\n/open bob\nuntil later");
-  await offline.prints(`${CHAT} [2] bob: 你好`);
-  await offline.prints("[sending] ada: until later");
-  await offline.close();
+    // Without the certificate it cannot connect.
+    const offline = terminal({});
+    offline.type("/search 好\n/open bob\nuntil later");
+    await offline.prints(`${CHAT} [2] bob: 你好`);
+    await offline.prints("[sending] ada: until later");
+    await offline.close();
 
-  terminal(trust);
-  assert.equal(words((await bob.has(CHAT, 3))[2]), "until later");
-});
+    terminal(trust);
+    assert.equal(words((await bob.has(CHAT, 3))[2]), "until later");
+  },
+);
 
 scenario("the actions that no conformance scenario has take effect", {}, async ({ later }) => {
   const node = await startNode(later);

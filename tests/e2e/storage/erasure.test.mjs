@@ -18,7 +18,8 @@ const IMPORT_MAX = 500;
 const PURGE_AT_ONCE = { STOA_CHAT__PURGE_WITHIN_HOURS: "0" };
 
 const ask = (node, method, path, body) => ok(node, method, path, { token: backendToken(), body });
-const inState = (node, state) => until(`zoe to be ${state}`, async () => (await ask(node, "GET", "/erasures/zoe")).state === state);
+const inState = (node, state) =>
+  until(`zoe to be ${state}`, async () => (await ask(node, "GET", "/erasures/zoe")).state === state);
 
 async function succeeds(args, env) {
   const { code, printed } = await attempt(args, env);
@@ -30,7 +31,11 @@ async function succeeds(args, env) {
 async function write(node, imports) {
   await enroll(node, ["ada", "zoe"]);
   for (let done = 0; done < imports; done += 1) {
-    const messages = Array.from({ length: IMPORT_MAX }, () => ({ cmid: newCmid(), sender: "zoe", content: text(MARK) }));
+    const messages = Array.from({ length: IMPORT_MAX }, () => ({
+      cmid: newCmid(),
+      sender: "zoe",
+      content: text(MARK),
+    }));
     await ask(node, "POST", `${MESSAGES}/import`, { messages });
   }
   await upload(node, chatToken({ sub: "zoe" }), Buffer.from(MARK), MARK);
@@ -62,39 +67,49 @@ extended("an erasure ends although the job's node is killed, and then the leader
   await holder.end();
 
   const others = nodes.filter((node) => node !== holder);
-  await until("another node to take the job", async () => ![holderId, null].includes((await jobOf(others[0])).node ?? null));
+  await until(
+    "another node to take the job",
+    async () => ![holderId, null].includes((await jobOf(others[0])).node ?? null),
+  );
   const leaderId = await cluster.leader(others);
   assert.equal((await ask(others[0], "GET", "/erasures/zoe")).state, "erasing");
   const leader = nodes.find(({ id }) => id === leaderId);
   await leader.end();
 
   await holder.spawn();
-  await until("the others to purge", async () => `${(await ask(holder, "GET", "/erasures/zoe")).waitsFor}` === `${leaderId}`);
+  await until(
+    "the others to purge",
+    async () => `${(await ask(holder, "GET", "/erasures/zoe")).waitsFor}` === `${leaderId}`,
+  );
   await leader.spawn();
   await inState(leader, "purged");
   for (const node of nodes) assert.deepEqual(await filesWithMark(node), []);
 });
 
-extended("a purge takes copies that the log has forgotten, and waits for an upload that cannot be removed", {}, async ({ later }) => {
-  const [node] = later(await machines(1, PURGE_AT_ONCE)).all;
-  await form([node]);
-  await write(node, 0);
-  const copy = (await filesWithMark(node)).find((path) => /stored\/\w\w\/\w{32}$/.test(path));
-  const folder = dirname(dirname(dirname(copy)));
-  // It counts as a part of that upload, but the upload's removal misses it.
-  const stuck = join(folder, "uploads", `${"b".repeat(32)}.stuck`);
-  for (const name of ["uploads", "orphans"]) await mkdir(join(folder, name), { recursive: true });
-  await writeFile(stuck, MARK);
-  await writeFile(join(folder, "orphans", "a".repeat(32)), MARK);
+extended(
+  "a purge takes copies that the log has forgotten, and waits for an upload that cannot be removed",
+  {},
+  async ({ later }) => {
+    const [node] = later(await machines(1, PURGE_AT_ONCE)).all;
+    await form([node]);
+    await write(node, 0);
+    const copy = (await filesWithMark(node)).find((path) => /stored\/\w\w\/\w{32}$/.test(path));
+    const folder = dirname(dirname(dirname(copy)));
+    // It counts as a part of that upload, but the upload's removal misses it.
+    const stuck = join(folder, "uploads", `${"b".repeat(32)}.stuck`);
+    for (const name of ["uploads", "orphans"]) await mkdir(join(folder, name), { recursive: true });
+    await writeFile(stuck, MARK);
+    await writeFile(join(folder, "orphans", "a".repeat(32)), MARK);
 
-  await ask(node, "DELETE", "/accounts/zoe?erase=true");
-  await until("the purge to fail", () => node.log.some((line) => line.includes("is still in")));
-  assert.equal((await ask(node, "GET", "/erasures/zoe")).state, "erased");
-  await rm(stuck);
-  await succeeds(["cluster", "compact", "--url", node.http]);
-  await inState(node, "purged");
-  assert.deepEqual(await filesWithMark(node), []);
-});
+    await ask(node, "DELETE", "/accounts/zoe?erase=true");
+    await until("the purge to fail", () => node.log.some((line) => line.includes("is still in")));
+    assert.equal((await ask(node, "GET", "/erasures/zoe")).state, "erased");
+    await rm(stuck);
+    await succeeds(["cluster", "compact", "--url", node.http]);
+    await inState(node, "purged");
+    assert.deepEqual(await filesWithMark(node), []);
+  },
+);
 
 extended("the restore of an older backup erases again whom the newest has as erased", {}, async ({ later }) => {
   const cluster = later(await machines(2, PURGE_AT_ONCE));
@@ -114,13 +129,19 @@ extended("the restore of an older backup erases again whom the newest has as era
 
   const [older] = (await readdir(join(folder, "rows"))).filter((name) => name.endsWith(".backup")).sort();
   const env = { ...restored.env, STOA_PORT_BASE: `${restored.base}` };
-  assert.match(await succeeds(["restore", join(folder, "rows", older), "--data", dataOf(restored)], env), /has 2 erasures/);
+  assert.match(
+    await succeeds(["restore", join(folder, "rows", older), "--data", dataOf(restored)], env),
+    /has 2 erasures/,
+  );
   await restored.spawn();
 
   const page = JSON.stringify(await ask(restored, "GET", `${MESSAGES}?down=true`));
   assert.ok(page.includes("kept") && !page.includes(MARK), page);
   assert.equal((await rest(restored, "GET", "/account", { token: chatToken({ sub: "zoe" }) })).status, 404);
-  assert.equal((await rest(restored, "POST", "/accounts", { token: backendToken(), body: { user: "yan" } })).status, 409);
+  assert.equal(
+    (await rest(restored, "POST", "/accounts", { token: backendToken(), body: { user: "yan" } })).status,
+    409,
+  );
   await inState(restored, "purged");
   assert.deepEqual(await filesWithMark(restored), []);
 });

@@ -19,51 +19,72 @@ async function succeeds(args, env) {
 const storage = (node) => succeeds(["cluster", "storage", "--url", node.http]);
 const deleteFile = (node, { file }) => ok(node, "DELETE", `/files/${file}`, { token: backendToken() });
 
-scenario("a trial restore deletes nothing in the bucket, and after its take-over the original does not", {}, async ({ later }) => {
-  const store = later(await Seaweed.start());
-  const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
-  const inFolder = (section, folder) => Object.entries({ ...s3, FOLDER: folder }).map(([key, value]) => [`STOA_${section}__STORE__${key}`, value]);
-  const cluster = later(await machines(2, Object.fromEntries([...inFolder("FILES", "chat"), ...inFolder("LIVE", "calls")])));
-  const [original, restored] = cluster.all;
-  const has = async (name) => (await store.keys(name)).includes(name);
-  const authorization = `Bearer ${(await succeeds(["token", "--identity", "me", "--grants", "record"])).trim()}`;
-  const deleteRecording = async (node) => (await fetch(`${node.http}/v1/recordings/talk.mp4`, { method: "DELETE", headers: { authorization } })).status;
+scenario(
+  "a trial restore deletes nothing in the bucket, and after its take-over the original does not",
+  {},
+  async ({ later }) => {
+    const store = later(await Seaweed.start());
+    const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
+    const inFolder = (section, folder) =>
+      Object.entries({ ...s3, FOLDER: folder }).map(([key, value]) => [`STOA_${section}__STORE__${key}`, value]);
+    const cluster = later(
+      await machines(2, Object.fromEntries([...inFolder("FILES", "chat"), ...inFolder("LIVE", "calls")])),
+    );
+    const [original, restored] = cluster.all;
+    const has = async (name) => (await store.keys(name)).includes(name);
+    const authorization = `Bearer ${(await succeeds(["token", "--identity", "me", "--grants", "record"])).trim()}`;
+    const deleteRecording = async (node) =>
+      (await fetch(`${node.http}/v1/recordings/talk.mp4`, { method: "DELETE", headers: { authorization } })).status;
 
-  await form([original]);
-  const [first, second] = [await storeFile(original), await storeFile(original)];
-  await writeFile(join(dataOf(original), "recordings/talk.mp4"), "a recording");
-  await until("the recording to be uploaded", () => has("calls/talk.mp4"));
-  const backup = join(cluster.dir, "backup");
-  await succeeds(["backup", "--url", original.http, "--to", backup]);
-  await succeeds(["restore", backup, "--data", dataOf(restored)], { ...restored.env, STOA_PORT_BASE: `${restored.base}` });
-  await restored.spawn();
+    await form([original]);
+    const [first, second] = [await storeFile(original), await storeFile(original)];
+    await writeFile(join(dataOf(original), "recordings/talk.mp4"), "a recording");
+    await until("the recording to be uploaded", () => has("calls/talk.mp4"));
+    const backup = join(cluster.dir, "backup");
+    await succeeds(["backup", "--url", original.http, "--to", backup]);
+    await succeeds(["restore", backup, "--data", dataOf(restored)], {
+      ...restored.env,
+      STOA_PORT_BASE: `${restored.base}`,
+    });
+    await restored.spawn();
 
-  await deleteFile(restored, first);
-  assert.equal(await deleteRecording(restored), 409);
-  assert.match(await cluster.status(restored), /^warning: The stamp s3:\/\/films\/chat\/\.stoa-cluster names the cluster \w{32}.*take-over/m);
-  await assertServed([original], [first]);
+    await deleteFile(restored, first);
+    assert.equal(await deleteRecording(restored), 409);
+    assert.match(
+      await cluster.status(restored),
+      /^warning: The stamp s3:\/\/films\/chat\/\.stoa-cluster names the cluster \w{32}.*take-over/m,
+    );
+    await assertServed([original], [first]);
 
-  assert.match(await succeeds(["cluster", "take-over", "--url", restored.http]), /^s3:\/\/films\/calls is this cluster's$/m);
-  assert.doesNotMatch(await storage(restored), /stamp/);
-  await deleteFile(original, second);
-  assert.equal(await deleteRecording(original), 409);
+    assert.match(
+      await succeeds(["cluster", "take-over", "--url", restored.http]),
+      /^s3:\/\/films\/calls is this cluster's$/m,
+    );
+    assert.doesNotMatch(await storage(restored), /stamp/);
+    await deleteFile(original, second);
+    assert.equal(await deleteRecording(original), 409);
 
-  await until("the restored cluster's deletion", async () => !(await has(`chat/${first.file}`)));
-  await assertServed([restored], [second]);
-  assert.equal(await deleteRecording(restored), 204);
-  await until("the original to say so", async () => (await storage(original)).includes("take-over"));
-});
+    await until("the restored cluster's deletion", async () => !(await has(`chat/${first.file}`)));
+    await assertServed([restored], [second]);
+    assert.equal(await deleteRecording(restored), 204);
+    await until("the original to say so", async () => (await storage(original)).includes("take-over"));
+  },
+);
 
-extended("a founder that has lost its log leaves the files of an earlier release, which have no stamp", {}, async ({ later }) => {
-  const [node] = later(await machines(1)).all;
-  await form([node]);
-  const old = [await storeFile(node), await storeFile(node)];
-  await node.end("SIGTERM");
-  for (const path of ["cluster", "files/cluster"]) await rm(join(dataOf(node), path), { recursive: true });
+extended(
+  "a founder that has lost its log leaves the files of an earlier release, which have no stamp",
+  {},
+  async ({ later }) => {
+    const [node] = later(await machines(1)).all;
+    await form([node]);
+    const old = [await storeFile(node), await storeFile(node)];
+    await node.end("SIGTERM");
+    for (const path of ["cluster", "files/cluster"]) await rm(join(dataOf(node), path), { recursive: true });
 
-  await node.spawn();
-  await storeFile(node);
-  await until("its sweep", async () => !(await storage(node)).includes("has not yet checked"));
-  assert.match(await storage(node), /deletes nothing in the folder of \S+\/files\/cluster/);
-  for (const { file } of old) assert.equal((await copiesIn(dataOf(node), file)).length, 1);
-});
+    await node.spawn();
+    await storeFile(node);
+    await until("its sweep", async () => !(await storage(node)).includes("has not yet checked"));
+    assert.match(await storage(node), /deletes nothing in the folder of \S+\/files\/cluster/);
+    for (const { file } of old) assert.equal((await copiesIn(dataOf(node), file)).length, 1);
+  },
+);

@@ -40,8 +40,20 @@ class TwilioCalls {
   /** Its table of `[[sms.carriers]]`. */
   carrier(name, more = {}) {
     const { username, password } = this;
-    const addresses = { url: `http://127.0.0.1:${this.port}`, callback_url: `${PUBLIC}/v1/sms/carriers/${name}/callback` };
-    return { name, protocol: "twilio", channel: "voice", username, password, sender: "+15005550006", ...addresses, ...more };
+    const addresses = {
+      url: `http://127.0.0.1:${this.port}`,
+      callback_url: `${PUBLIC}/v1/sms/carriers/${name}/callback`,
+    };
+    return {
+      name,
+      protocol: "twilio",
+      channel: "voice",
+      username,
+      password,
+      sender: "+15005550006",
+      ...addresses,
+      ...more,
+    };
   }
 
   callsTo(to) {
@@ -55,7 +67,14 @@ class TwilioCalls {
 
   /** Tells a node how a call ended; resolves with the HTTP status. */
   async end(node, call, status, { seconds = 0, password = this.password } = {}) {
-    const form = { AccountSid: this.username, CallSid: call.id, CallStatus: status, CallDuration: `${seconds}`, To: call.to, Direction: "outbound-api" };
+    const form = {
+      AccountSid: this.username,
+      CallSid: call.id,
+      CallStatus: status,
+      CallDuration: `${seconds}`,
+      To: call.to,
+      Direction: "outbound-api",
+    };
     const { signature } = await this.#ask({ do: "sign", url: call.callback, form, password });
     const request = { method: "POST", headers: { "x-twilio-signature": signature }, body: new URLSearchParams(form) };
     return (await fetch(call.callback.replace(PUBLIC, node.http), request)).status;
@@ -81,7 +100,12 @@ class TwilioCalls {
     assert.equal(request.headers["content-type"], "application/x-www-form-urlencoded");
     assert.ok(form.Twiml.length <= TWIML_CHARS_MAX);
 
-    const { received, expected, ...speech } = await this.#ask({ do: "read_call", form, username: this.username, password: this.password });
+    const { received, expected, ...speech } = await this.#ask({
+      do: "read_call",
+      form,
+      username: this.username,
+      password: this.password,
+    });
     assert.deepEqual([request.method, request.url], [expected.method, new URL(expected.url).pathname]);
     assert.equal(request.headers.authorization, `Basic ${btoa(expected.auth.join(":"))}`);
     assert.deepEqual(received, expected.form);
@@ -89,7 +113,8 @@ class TwilioCalls {
   }
 
   async #serve(request, response) {
-    const answer = (status, body) => response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+    const answer = (status, body) =>
+      response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
     const call = await this.#read(request).catch((error) => void this.faults.push(error.message));
     if (!call) return answer(400, { code: 12100, status: 400 });
 

@@ -50,57 +50,65 @@ function workerIsAt(cluster, node) {
 }
 
 for (const [language, framework] of Object.entries(FRAMEWORKS)) {
-  extended(`an agent in ${language} comes by a token, outlives its worker, and leaves after the person`, {}, async ({ room, later }) => {
-    const { front, followers } = await startCluster(later);
-    front.prefer(followers[0]);
-    const first = await startWorker(framework, front, AGENT, later);
-    const ada = call(followers[1], await tokenWithAgent(room, "ada"), later);
-    const { identity: agent } = await ada.reads(/Hello, ada/);
-    assert.equal(await whoAnswers(ada, "good morning"), agent);
-    await ada.hears(agent);
+  extended(
+    `an agent in ${language} comes by a token, outlives its worker, and leaves after the person`,
+    {},
+    async ({ room, later }) => {
+      const { front, followers } = await startCluster(later);
+      front.prefer(followers[0]);
+      const first = await startWorker(framework, front, AGENT, later);
+      const ada = call(followers[1], await tokenWithAgent(room, "ada"), later);
+      const { identity: agent } = await ada.reads(/Hello, ada/);
+      assert.equal(await whoAnswers(ada, "good morning"), agent);
+      await ada.hears(agent);
 
-    await startWorker(framework, front, AGENT, later);
-    await first.close();
-    const { identity: successor } = await ada.reads(/Hello, ada/, 1);
-    assert.notEqual(successor, agent);
-    assert.equal(await whoAnswers(ada, "who are you"), successor);
-    await ada.hears(successor);
+      await startWorker(framework, front, AGENT, later);
+      await first.close();
+      const { identity: successor } = await ada.reads(/Hello, ada/, 1);
+      assert.notEqual(successor, agent);
+      assert.equal(await whoAnswers(ada, "who are you"), successor);
+      await ada.hears(successor);
 
-    await ada.hangUp();
-    await until("the worker to report that it has no job", async () => {
-      const { jobs, workers } = await agentStatus(front);
-      assert.deepEqual([jobs, workers.map(({ jobs = 0 }) => jobs)], [[], [0]]);
-      return true;
-    });
-  });
+      await ada.hangUp();
+      await until("the worker to report that it has no job", async () => {
+        const { jobs, workers } = await agentStatus(front);
+        assert.deepEqual([jobs, workers.map(({ jobs = 0 }) => jobs)], [[], [0]]);
+        return true;
+      });
+    },
+  );
 
-  extended(`an agent in ${language} comes by the API, and outlives its node and the leader`, {}, async ({ room, later }) => {
-    const { cluster, front, leader, followers } = await startCluster(later);
-    const [doomed, lasting] = followers;
-    const dispatches = new AgentDispatchClient(front.http, KEY, SECRET);
-    front.prefer(doomed);
-    await startWorker(framework, front, AGENT, later);
-    const ada = call(lasting, await joinToken(room, "ada"), later);
-    await dispatches.createDispatch(room, AGENT);
-    const { identity: agent } = await ada.reads(/Hello, ada/);
-    await whoAnswers(ada, "good morning");
-    await ada.hears(agent);
-    const { id } = await onlyJob(lasting, room, { state: "running" });
+  extended(
+    `an agent in ${language} comes by the API, and outlives its node and the leader`,
+    {},
+    async ({ room, later }) => {
+      const { cluster, front, leader, followers } = await startCluster(later);
+      const [doomed, lasting] = followers;
+      const dispatches = new AgentDispatchClient(front.http, KEY, SECRET);
+      front.prefer(doomed);
+      await startWorker(framework, front, AGENT, later);
+      const ada = call(lasting, await joinToken(room, "ada"), later);
+      await dispatches.createDispatch(room, AGENT);
+      const { identity: agent } = await ada.reads(/Hello, ada/);
+      await whoAnswers(ada, "good morning");
+      await ada.hears(agent);
+      const { id } = await onlyJob(lasting, room, { state: "running" });
 
-    front.prefer(leader);
-    await doomed.end("SIGKILL");
-    await workerIsAt(cluster, leader);
-    assert.equal(await whoAnswers(ada, "the node is dead"), agent);
+      front.prefer(leader);
+      await doomed.end("SIGKILL");
+      await workerIsAt(cluster, leader);
+      assert.equal(await whoAnswers(ada, "the node is dead"), agent);
 
-    await doomed.spawn();
-    await cluster.linked();
-    front.prefer(lasting);
-    await leader.end("SIGKILL");
-    await workerIsAt(cluster, lasting);
-    assert.equal(await whoAnswers(ada, "the leader is dead"), agent);
-    await onlyJob(lasting, room, { id, state: "running" });
+      await doomed.spawn();
+      await cluster.linked();
+      front.prefer(lasting);
+      await leader.end("SIGKILL");
+      await workerIsAt(cluster, lasting);
+      assert.equal(await whoAnswers(ada, "the leader is dead"), agent);
+      await onlyJob(lasting, room, { id, state: "running" });
 
-    await dispatches.createDispatch(`${room}-next`, AGENT);
-    await call(lasting, await joinToken(`${room}-next`, "ben"), later).reads(/Hello, ben/);
-  });
+      await dispatches.createDispatch(`${room}-next`, AGENT);
+      await call(lasting, await joinToken(`${room}-next`, "ben"), later).reads(/Hello, ben/);
+    },
+  );
 }

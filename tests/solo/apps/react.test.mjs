@@ -48,39 +48,46 @@ async function chat(page, text) {
   await page.locator(".lk-chat-form-button").click();
 }
 
-extended("the components show a camera, a chat, and what a voice assistant does and says", {}, async ({ room, later }) => {
-  const node = await StoaNode.start();
-  later({ script: "node", log: node.log, close: () => node.stop() });
-  const app = later(await serveApp());
-  const chromium = later(await Browser.lightChromium());
-  const enter = async (identity, options) => {
-    const query = new URLSearchParams({ url: node.ws, token: await joinToken(room, identity), ...options });
-    const page = await chromium.open(`${app.origin}/?${query}`);
-    return later({ identity, page, close: () => page.close() }).page;
-  };
+extended(
+  "the components show a camera, a chat, and what a voice assistant does and says",
+  {},
+  async ({ room, later }) => {
+    const node = await StoaNode.start();
+    later({ script: "node", log: node.log, close: () => node.stop() });
+    const app = later(await serveApp());
+    const chromium = later(await Browser.lightChromium());
+    const enter = async (identity, options) => {
+      const query = new URLSearchParams({ url: node.ws, token: await joinToken(room, identity), ...options });
+      const page = await chromium.open(`${app.origin}/?${query}`);
+      return later({ identity, page, close: () => page.close() }).page;
+    };
 
-  const ada = await enter("ada", { camera: "" });
-  await until("ada's own camera", () => ada.$("video"));
-  await startWorker(FRAMEWORKS.Python, node, AGENT, later);
-  await new AgentDispatchClient(node.http, KEY, SECRET).createDispatch(room, AGENT);
-  await shows(ada, "#assistant[data-state=listening][data-voice]", /Hello, ada\. Say something/);
+    const ada = await enter("ada", { camera: "" });
+    await until("ada's own camera", () => ada.$("video"));
+    await startWorker(FRAMEWORKS.Python, node, AGENT, later);
+    await new AgentDispatchClient(node.http, KEY, SECRET).createDispatch(room, AGENT);
+    await shows(ada, "#assistant[data-state=listening][data-voice]", /Hello, ada\. Say something/);
 
-  const ben = await enter("ben");
-  const camera = await until("ada's camera in ben's page", () => ben.$("video[data-lk-local-participant=false]"));
-  await grows("its frames", () => camera.evaluate((video) => video.getVideoPlaybackQuality().totalVideoFrames), 5);
-  await shows(ben, ".lk-grid-layout", /ada/);
+    const ben = await enter("ben");
+    const camera = await until("ada's camera in ben's page", () => ben.$("video[data-lk-local-participant=false]"));
+    await grows("its frames", () => camera.evaluate((video) => video.getVideoPlaybackQuality().totalVideoFrames), 5);
+    await shows(ben, ".lk-grid-layout", /ada/);
 
-  await ada.evaluate(() => window.assistantStates.splice(0));
-  await chat(ada, "good morning");
-  await shows(ben, ".lk-chat-messages", /ada.*good morning/);
-  await until("the assistant to speak", () => ada.evaluate(() => window.assistantStates.includes("speaking")));
-  await shows(ada, "#assistant[data-state=listening]", /You said good morning/);
+    await ada.evaluate(() => window.assistantStates.splice(0));
+    await chat(ada, "good morning");
+    await shows(ben, ".lk-chat-messages", /ada.*good morning/);
+    await until("the assistant to speak", () => ada.evaluate(() => window.assistantStates.includes("speaking")));
+    await shows(ada, "#assistant[data-state=listening]", /You said good morning/);
 
-  await ada.locator("button[data-lk-source=camera]").click();
-  await until("ada's camera to be off in ben's page", () => {
-    return ben.$(".lk-participant-tile[data-lk-video-muted=true] [data-lk-participant-name=ada]");
-  });
-  await ada.locator(".lk-disconnect-button").click();
-  await until("ada's tile to go", async () => !(await ben.$("[data-lk-participant-name=ada]")));
-  assert.deepEqual([...ada.lines, ...ben.lines].filter((line) => /^(page )?error:/.test(line)), []);
-});
+    await ada.locator("button[data-lk-source=camera]").click();
+    await until("ada's camera to be off in ben's page", () => {
+      return ben.$(".lk-participant-tile[data-lk-video-muted=true] [data-lk-participant-name=ada]");
+    });
+    await ada.locator(".lk-disconnect-button").click();
+    await until("ada's tile to go", async () => !(await ben.$("[data-lk-participant-name=ada]")));
+    assert.deepEqual(
+      [...ada.lines, ...ben.lines].filter((line) => /^(page )?error:/.test(line)),
+      [],
+    );
+  },
+);

@@ -71,110 +71,140 @@ function isDismantled(node, { room, stream }) {
   });
 }
 
-scenario("linked hosts hear each other and not themselves, until one of them ends the link", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const peerRoom = `${room}-peer`;
-  const speaker = async (...who) => later(await PythonParticipant.join(node, ...who, { publish: ["microphone"] }));
-  const [ada, bob] = await Promise.all([speaker(room, "ada"), speaker(peerRoom, "bob")]);
-  const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
+scenario(
+  "linked hosts hear each other and not themselves, until one of them ends the link",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const peerRoom = `${room}-peer`;
+    const speaker = async (...who) => later(await PythonParticipant.join(node, ...who, { publish: ["microphone"] }));
+    const [ada, bob] = await Promise.all([speaker(room, "ada"), speaker(peerRoom, "bob")]);
+    const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
 
-  const mover = { room, roomAdmin: true, roomRecord: true, destinationRoom: peerRoom };
-  assert.equal((await ask(node, "POST", `/v1/rooms/${room}/links`, spec, mover)).body.name, "WrongRoom");
-  const { status, body: link } = await ask(node, "POST", `/v1/rooms/${room}/links`, spec);
-  assert.deepEqual([status, link.state], [201, "live"]);
-  await Promise.all([ada.hears("bob"), bob.hears("ada")]);
-  assert.deepEqual(Object.keys(await ada.received()), ["bob"]);
-  assert.deepEqual(Object.keys(await bob.received()), ["ada"]);
+    const mover = { room, roomAdmin: true, roomRecord: true, destinationRoom: peerRoom };
+    assert.equal((await ask(node, "POST", `/v1/rooms/${room}/links`, spec, mover)).body.name, "WrongRoom");
+    const { status, body: link } = await ask(node, "POST", `/v1/rooms/${room}/links`, spec);
+    assert.deepEqual([status, link.state], [201, "live"]);
+    await Promise.all([ada.hears("bob"), bob.hears("ada")]);
+    assert.deepEqual(Object.keys(await ada.received()), ["bob"]);
+    assert.deepEqual(Object.keys(await bob.received()), ["ada"]);
 
-  const peerHost = { room: peerRoom, roomAdmin: true };
-  const { links } = (await ask(node, "GET", `/v1/rooms/${peerRoom}/links`, undefined, peerHost)).body;
-  assert.deepEqual(links, [{ ...link, room: peerRoom, identity: "bob", peerRoom: room, peerIdentity: "ada" }]);
-  await ask(node, "DELETE", `/v1/rooms/${peerRoom}/links/${link.id}`, undefined, peerHost);
-  await Promise.all([ada.event("participantDisconnected"), bob.event("participantDisconnected")]);
-  assert.deepEqual((await ask(node, "GET", `/v1/rooms/${room}/links`)).body, {});
-});
+    const peerHost = { room: peerRoom, roomAdmin: true };
+    const { links } = (await ask(node, "GET", `/v1/rooms/${peerRoom}/links`, undefined, peerHost)).body;
+    assert.deepEqual(links, [{ ...link, room: peerRoom, identity: "bob", peerRoom: room, peerIdentity: "ada" }]);
+    await ask(node, "DELETE", `/v1/rooms/${peerRoom}/links/${link.id}`, undefined, peerHost);
+    await Promise.all([ada.event("participantDisconnected"), bob.event("participantDisconnected")]);
+    assert.deepEqual((await ask(node, "GET", `/v1/rooms/${room}/links`)).body, {});
+  },
+);
 
-scenario("one request mixes two streams, and another removes every part of the mix", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const inputs = Object.keys(TONES).map((colour) => ({ stream: `${room}-${colour}` }));
-  for (const [colour, hertz] of Object.entries(TONES)) later(sendColour(node, `${room}-${colour}`, colour, hertz));
+scenario(
+  "one request mixes two streams, and another removes every part of the mix",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const inputs = Object.keys(TONES).map((colour) => ({ stream: `${room}-${colour}` }));
+    for (const [colour, hertz] of Object.entries(TONES)) later(sendColour(node, `${room}-${colour}`, colour, hertz));
 
-  const misplaced = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: VIDEO });
-  assert.match(misplaced.body.detail, /output: there is no field/);
-  const { status, body } = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: { video: VIDEO } });
-  assert.equal(status, 200, JSON.stringify(body));
-  await shows(body.output.playback.flv, "red", "blue");
-
-  assert.equal((await ask(node, "DELETE", `/v1/streams/${room}/mix`)).status, 200);
-  await isDismantled(node, body.output);
-});
-
-extended("the mix of each linked room has both colours and each tone once, also after a host rejoins", {}, async ({ room, later }) => {
-  const { nodes, front } = await startCluster(later);
-  const peerRoom = `${room}-peer`;
-  const [ada, bob] = await Promise.all([host(later, nodes[0], room, "ada", "red"), host(later, nodes[1], peerRoom, "bob", "blue")]);
-  const mixes = [];
-  for (const name of [room, peerRoom]) {
-    mixes.push((await ask(front, "POST", `/v1/rooms/${name}/egress`, { video: VIDEO })).body.playback.flv);
-  }
-  const bothHaveBoth = async () => {
-    for (const url of mixes) {
-      await shows(url, "red", "blue");
-      await playsOnce(url, HOST_AMPLITUDE, "red", "blue");
-    }
-  };
-  await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
-
-  const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
-  const { body: link } = await ask(front, "POST", `/v1/rooms/${room}/links`, spec);
-  await bothHaveBoth();
-  await Promise.all([ada.sees("bob"), bob.sees("ada"), ada.hears("bob"), bob.hears("ada")]);
-  assert.deepEqual([Object.keys(await ada.received()), Object.keys(await bob.received())], [["bob"], ["ada"]]);
-
-  await ada.ask("leave");
-  await until("the link to wait", async () => (await ask(front, "GET", `/v1/rooms/${peerRoom}/links`)).body.links[0].state === "waiting");
-  await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
-  await host(later, nodes[2], room, "ada", "red");
-  await bothHaveBoth();
-
-  await ask(front, "DELETE", `/v1/rooms/${room}/links/${link.id}`);
-  await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
-  await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
-});
-
-extended("a mix takes streams of several nodes, changes its inputs, outlasts its node, and ends with its egress", {}, async ({ room, later }) => {
-  const { nodes, front } = await startCluster(later);
-  const path = `/v1/streams/${room}/mix`;
-  const set = async (...streams) => {
-    const { status, body } = await ask(front, "PUT", path, { inputs: streams.map((stream) => ({ stream })), output: { video: VIDEO } });
+    const misplaced = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: VIDEO });
+    assert.match(misplaced.body.detail, /output: there is no field/);
+    const { status, body } = await ask(node, "PUT", `/v1/streams/${room}/mix`, { inputs, output: { video: VIDEO } });
     assert.equal(status, 200, JSON.stringify(body));
-    return body.output;
-  };
-  const inputsAre = (...states) =>
-    until(`the inputs to be ${states}`, async () => `${(await ask(front, "GET", path)).body.inputs.map(({ state }) => state)}` === `${states}`);
+    await shows(body.output.playback.flv, "red", "blue");
 
-  const output = await set("red", "blue");
-  const { flv } = output.playback;
-  await inputsAre("waiting", "waiting");
-  const sending = Object.entries(TONES).map(([colour, hertz], index) => later(sendColour(nodes[index], colour, colour, hertz)));
-  await inputsAre("live", "live");
-  await shows(flv, "red", "blue");
-  await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+    assert.equal((await ask(node, "DELETE", `/v1/streams/${room}/mix`)).status, 200);
+    await isDismantled(node, body.output);
+  },
+);
 
-  assert.equal((await set("blue")).id, output.id);
-  await playsOnce(flv, ENCODER_AMPLITUDE, "blue");
-  await set("red", "blue");
-  await inputsAre("live", "live");
+extended(
+  "the mix of each linked room has both colours and each tone once, also after a host rejoins",
+  {},
+  async ({ room, later }) => {
+    const { nodes, front } = await startCluster(later);
+    const peerRoom = `${room}-peer`;
+    const [ada, bob] = await Promise.all([
+      host(later, nodes[0], room, "ada", "red"),
+      host(later, nodes[1], peerRoom, "bob", "blue"),
+    ]);
+    const mixes = [];
+    for (const name of [room, peerRoom]) {
+      mixes.push((await ask(front, "POST", `/v1/rooms/${name}/egress`, { video: VIDEO })).body.playback.flv);
+    }
+    const bothHaveBoth = async () => {
+      for (const url of mixes) {
+        await shows(url, "red", "blue");
+        await playsOnce(url, HOST_AMPLITUDE, "red", "blue");
+      }
+    };
+    await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
 
-  const lost = (await ask(front, "GET", path)).body.output.node - 1;
-  await nodes[lost].end("SIGKILL");
-  const colour = Object.keys(TONES)[lost];
-  await sending[lost]?.close();
-  if (colour) later(sendColour(nodes[2], colour, colour, TONES[colour]));
-  await shows(flv, "red", "blue");
-  await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+    const spec = { identity: "ada", peerRoom, peerIdentity: "bob" };
+    const { body: link } = await ask(front, "POST", `/v1/rooms/${room}/links`, spec);
+    await bothHaveBoth();
+    await Promise.all([ada.sees("bob"), bob.sees("ada"), ada.hears("bob"), bob.hears("ada")]);
+    assert.deepEqual([Object.keys(await ada.received()), Object.keys(await bob.received())], [["bob"], ["ada"]]);
 
-  await ask(front, "DELETE", `/v1/rooms/${output.room}/egress`);
-  await isDismantled(front, output);
-  await shows((await set("red", "blue")).playback.flv, "red", "blue");
-});
+    await ada.ask("leave");
+    await until(
+      "the link to wait",
+      async () => (await ask(front, "GET", `/v1/rooms/${peerRoom}/links`)).body.links[0].state === "waiting",
+    );
+    await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
+    await host(later, nodes[2], room, "ada", "red");
+    await bothHaveBoth();
+
+    await ask(front, "DELETE", `/v1/rooms/${room}/links/${link.id}`);
+    await playsOnce(mixes[0], HOST_AMPLITUDE, "red");
+    await playsOnce(mixes[1], HOST_AMPLITUDE, "blue");
+  },
+);
+
+extended(
+  "a mix takes streams of several nodes, changes its inputs, outlasts its node, and ends with its egress",
+  {},
+  async ({ room, later }) => {
+    const { nodes, front } = await startCluster(later);
+    const path = `/v1/streams/${room}/mix`;
+    const set = async (...streams) => {
+      const { status, body } = await ask(front, "PUT", path, {
+        inputs: streams.map((stream) => ({ stream })),
+        output: { video: VIDEO },
+      });
+      assert.equal(status, 200, JSON.stringify(body));
+      return body.output;
+    };
+    const inputsAre = (...states) =>
+      until(
+        `the inputs to be ${states}`,
+        async () => `${(await ask(front, "GET", path)).body.inputs.map(({ state }) => state)}` === `${states}`,
+      );
+
+    const output = await set("red", "blue");
+    const { flv } = output.playback;
+    await inputsAre("waiting", "waiting");
+    const sending = Object.entries(TONES).map(([colour, hertz], index) =>
+      later(sendColour(nodes[index], colour, colour, hertz)),
+    );
+    await inputsAre("live", "live");
+    await shows(flv, "red", "blue");
+    await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+
+    assert.equal((await set("blue")).id, output.id);
+    await playsOnce(flv, ENCODER_AMPLITUDE, "blue");
+    await set("red", "blue");
+    await inputsAre("live", "live");
+
+    const lost = (await ask(front, "GET", path)).body.output.node - 1;
+    await nodes[lost].end("SIGKILL");
+    const colour = Object.keys(TONES)[lost];
+    await sending[lost]?.close();
+    if (colour) later(sendColour(nodes[2], colour, colour, TONES[colour]));
+    await shows(flv, "red", "blue");
+    await playsOnce(flv, ENCODER_AMPLITUDE, "red", "blue");
+
+    await ask(front, "DELETE", `/v1/rooms/${output.room}/egress`);
+    await isDismantled(front, output);
+    await shows((await set("red", "blue")).playback.flv, "red", "blue");
+  },
+);

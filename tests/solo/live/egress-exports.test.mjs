@@ -69,7 +69,10 @@ async function speaker(node, room, identity, hertz, access = () => {}) {
   access(unsigned);
   const person = await PythonParticipant.join(node, room, identity, { token: await unsigned.toJwt(), auto: false });
   person.microphone = (await person.ask("publish", { source: "microphone", hertz })).sid;
-  await until("the room to have the tone", async () => (await rooms(node).getParticipant(room, identity)).tracks.length);
+  await until(
+    "the room to have the tone",
+    async () => (await rooms(node).getParticipant(room, identity)).tracks.length,
+  );
   return person;
 }
 
@@ -148,32 +151,41 @@ async function recordings(node, prefix) {
   return (await answer.json()).recordings.map(({ name }) => name);
 }
 
-scenario("a talk with an agent is one Ogg file in the named bucket when its room closes", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const hooks = await Webhooks.listen();
-  later({ close: async () => hooks.close() });
-  const secret = "secret-of-the-request";
-  later(await speaker(node, room, "ada", LOW));
-  later(await speaker(node, room, "helper", HIGH, (access) => Object.assign(access, { kind: "agent" })));
+scenario(
+  "a talk with an agent is one Ogg file in the named bucket when its room closes",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const hooks = await Webhooks.listen();
+    later({ close: async () => hooks.close() });
+    const secret = "secret-of-the-request";
+    later(await speaker(node, room, "ada", LOW));
+    later(await speaker(node, room, "helper", HIGH, (access) => Object.assign(access, { kind: "agent" })));
 
-  const script = join(ROOT, "tests/python/record_audio.py");
-  const id = (await run(PYTHON, [script, node.http, room, "archive", secret, `${hooks.url}?${secret}`], { env: SDK_ENV })).stdout.trim();
-  await recorded(node, id, 3);
-  await rooms(node).deleteRoom(room);
+    const script = join(ROOT, "tests/python/record_audio.py");
+    const id = (
+      await run(PYTHON, [script, node.http, room, "archive", secret, `${hooks.url}?${secret}`], { env: SDK_ENV })
+    ).stdout.trim();
+    await recorded(node, id, 3);
+    await rooms(node).deleteRoom(room);
 
-  const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
-  assert.deepEqual([egressInfo.egressId, egressInfo.status], [id, EgressStatus.EGRESS_COMPLETE]);
-  assert.equal(egressInfo.fileResults[0].filename, `talks/${room}/call.ogg`);
-  assert.deepEqual([hooks.events[0].event, hooks.events[1].event], ["egress_started", "egress_updated"]);
-  const talk = await fileOf(egressInfo);
-  assert.deepEqual([talk.location, talk.container, talk.codecs], [`s3://archive/talks/${room}/call.ogg`, "ogg", ["opus"]]);
-  assert.ok(talk.seconds >= 3);
-  assert.deepEqual(await heard(talk.path), [[HIGH], [LOW]]);
+    const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
+    assert.deepEqual([egressInfo.egressId, egressInfo.status], [id, EgressStatus.EGRESS_COMPLETE]);
+    assert.equal(egressInfo.fileResults[0].filename, `talks/${room}/call.ogg`);
+    assert.deepEqual([hooks.events[0].event, hooks.events[1].event], ["egress_started", "egress_updated"]);
+    const talk = await fileOf(egressInfo);
+    assert.deepEqual(
+      [talk.location, talk.container, talk.codecs],
+      [`s3://archive/talks/${room}/call.ogg`, "ogg", ["opus"]],
+    );
+    assert.ok(talk.seconds >= 3);
+    assert.deepEqual(await heard(talk.path), [[HIGH], [LOW]]);
 
-  assert.deepEqual(await recordings(node, id), [], "the pieces are gone");
-  assert.ok(!node.log.join("\n").includes(secret));
-  await assert.rejects(run("grep", ["-rqsF", secret, join(node.data, "data")]));
-});
+    assert.deepEqual(await recordings(node, id), [], "the pieces are gone");
+    assert.ok(!node.log.join("\n").includes(secret));
+    await assert.rejects(run("grep", ["-rqsF", secret, join(node.data, "data")]));
+  },
+);
 
 extended("a participant and tracks are recorded alone, until they leave", shared, async ({ room, later }) => {
   const { node } = shared;
@@ -182,12 +194,27 @@ extended("a participant and tracks are recorded alone, until they leave", shared
   const camera = (await ada.ask("publish", { source: "camera", simulcast: false })).sid;
   const client = egresses(node);
   const direct = new DirectFileOutput({ filepath: `${room}/{track_type}-of-{publisher_identity}`, output: s3() });
-  const segments = new SegmentedFileOutput({ filenamePrefix: `${room}/hls/part`, playlistName: "index.m3u8", livePlaylistName: "live.m3u8", segmentDuration: 2, output: s3() });
+  const segments = new SegmentedFileOutput({
+    filenamePrefix: `${room}/hls/part`,
+    playlistName: "index.m3u8",
+    livePlaylistName: "live.m3u8",
+    segmentDuration: 2,
+    output: s3(),
+  });
   const images = new ImageOutput({ filenamePrefix: `${room}/still`, captureInterval: 1, output: s3() });
 
   const started = await Promise.all([
-    client.startParticipantEgress(room, "ada", { file: file(`${room}/{publisher_identity}.mp4`), segments, images }, { encodingOptions: SMALL }),
-    client.startTrackCompositeEgress(room, { file: file(`${room}/dubbed.mp4`, s3("lives")) }, { audioTrackId: bob.microphone, videoTrackId: camera, encodingOptions: SMALL }),
+    client.startParticipantEgress(
+      room,
+      "ada",
+      { file: file(`${room}/{publisher_identity}.mp4`), segments, images },
+      { encodingOptions: SMALL },
+    ),
+    client.startTrackCompositeEgress(
+      room,
+      { file: file(`${room}/dubbed.mp4`, s3("lives")) },
+      { audioTrackId: bob.microphone, videoTrackId: camera, encodingOptions: SMALL },
+    ),
     client.startTrackEgress(room, direct, bob.microphone),
     client.startTrackEgress(room, direct, camera),
   ]);
@@ -201,13 +228,32 @@ extended("a participant and tracks are recorded alone, until they leave", shared
   const results = await Promise.all(started.map(({ egressId }) => completed(node, egressId)));
   const [person, dubbed, audio, video] = await Promise.all(results.map(fileOf));
 
-  assert.deepEqual(results.map(({ request }) => request.case), ["participant", "trackComposite", "track", "track"]);
-  assert.deepEqual([person.codecs, person.size, await heard(person.path)], [["h264", "aac"], "320x180", [[LOW], [LOW]]]);
-  assert.deepEqual([dubbed.location, await heard(dubbed.path)], [`s3://lives/calls/${room}/dubbed.mp4`, [[HIGH], [HIGH]]]);
+  assert.deepEqual(
+    results.map(({ request }) => request.case),
+    ["participant", "trackComposite", "track", "track"],
+  );
+  assert.deepEqual(
+    [person.codecs, person.size, await heard(person.path)],
+    [["h264", "aac"], "320x180", [[LOW], [LOW]]],
+  );
+  assert.deepEqual(
+    [dubbed.location, await heard(dubbed.path)],
+    [`s3://lives/calls/${room}/dubbed.mp4`, [[HIGH], [HIGH]]],
+  );
   assert.ok((await contrastAtEnd(dubbed.path)) > 50, "the camera is shown, and not the speaker");
-  assert.deepEqual(await recordings(node, "dubbed"), [], "a file in a folder is not listed under a name that does not find it");
-  assert.deepEqual([audio.location, await heard(audio.path)], [`s3://archive/${room}/audio-of-bob.ogg`, [[HIGH], [HIGH]]]);
-  assert.deepEqual([video.location, video.container, video.codecs], [`s3://archive/${room}/video-of-ada.webm`, "matroska", ["vp8"]]);
+  assert.deepEqual(
+    await recordings(node, "dubbed"),
+    [],
+    "a file in a folder is not listed under a name that does not find it",
+  );
+  assert.deepEqual(
+    [audio.location, await heard(audio.path)],
+    [`s3://archive/${room}/audio-of-bob.ogg`, [[HIGH], [HIGH]]],
+  );
+  assert.deepEqual(
+    [video.location, video.container, video.codecs],
+    [`s3://archive/${room}/video-of-ada.webm`, "matroska", ["vp8"]],
+  );
 
   const [{ playlistLocation, segmentCount }] = results[0].segmentResults;
   const keys = (await store.names("archive")).filter((key) => key.startsWith(`${room}/`));
@@ -224,16 +270,20 @@ extended("a participant and tracks are recorded alone, until they leave", shared
   assert.equal((await inspect(await download(`s3://archive/${room}/still_00001.jpeg`))).size, "320x180");
 });
 
-extended("a track is recorded and muted at the moment that its client knows its sid", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const ada = later(await speaker(node, room, "ada", LOW));
-  const { sid } = await ada.ask("publish", { source: "camera", simulcast: false });
-  const [started, track] = await Promise.all([
-    egresses(node).startTrackEgress(room, new DirectFileOutput({ filepath: room, output: s3() }), sid),
-    rooms(node).mutePublishedTrack(room, "ada", sid, true),
-  ]);
-  assert.deepEqual([started.request.value.trackId, track.sid, track.muted], [sid, sid, true]);
-});
+extended(
+  "a track is recorded and muted at the moment that its client knows its sid",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const ada = later(await speaker(node, room, "ada", LOW));
+    const { sid } = await ada.ask("publish", { source: "camera", simulcast: false });
+    const [started, track] = await Promise.all([
+      egresses(node).startTrackEgress(room, new DirectFileOutput({ filepath: room, output: s3() }), sid),
+      rooms(node).mutePublishedTrack(room, "ada", sid, true),
+    ]);
+    assert.deepEqual([started.request.value.trackId, track.sid, track.muted], [sid, sid, true]);
+  },
+);
 
 scenario("StartEgress records a room, a participant and a track, also as MP3", shared, async ({ room, later }) => {
   const { node } = shared;
@@ -242,45 +292,79 @@ scenario("StartEgress records a room, a participant and a track, also as MP3", s
   const requests = {
     "room.mp3": [{ template: { audioOnly: true } }, "mp3", [LOW, HIGH]],
     "bob.mp4": [{ media: { audio: { routes: [{ participantIdentity: "bob" }] } } }, "aac", [HIGH]],
-    "track.ogg": [{ media: { audio: { routes: [{ trackId: ada.microphone }] } }, preset: "PASSTHROUGH" }, "opus", [LOW]],
+    "track.ogg": [
+      { media: { audio: { routes: [{ trackId: ada.microphone }] } }, preset: "PASSTHROUGH" },
+      "opus",
+      [LOW],
+    ],
   };
 
-  await Promise.all(Object.entries(requests).map(async ([name, [source, codec, hertz]]) => {
-    const outputs = [{ file: { filepath: `${room}/${name}` } }];
-    const request = StartEgressRequest.fromJson({ roomName: room, outputs, storage: { s3: { bucket: "archive" } }, ...source });
-    const { egressId } = await egresses(node).startEgress(request);
-    await recorded(node, egressId, 3);
-    await egresses(node).stopEgress(egressId);
-    const { location, codecs, path } = await fileOf(await completed(node, egressId));
-    assert.deepEqual([location, codecs, await heard(path)], [`s3://archive/${room}/${name}`, [codec], [hertz, hertz]]);
-  }));
+  await Promise.all(
+    Object.entries(requests).map(async ([name, [source, codec, hertz]]) => {
+      const outputs = [{ file: { filepath: `${room}/${name}` } }];
+      const request = StartEgressRequest.fromJson({
+        roomName: room,
+        outputs,
+        storage: { s3: { bucket: "archive" } },
+        ...source,
+      });
+      const { egressId } = await egresses(node).startEgress(request);
+      await recorded(node, egressId, 3);
+      await egresses(node).stopEgress(egressId);
+      const { location, codecs, path } = await fileOf(await completed(node, egressId));
+      assert.deepEqual(
+        [location, codecs, await heard(path)],
+        [`s3://archive/${room}/${name}`, [codec], [hertz, hertz]],
+      );
+    }),
+  );
 });
 
-scenario("the token of a WHIP client starts an egress, and those that cannot start are counted", shared, async ({ room }) => {
-  const { node } = shared;
-  const offer = ["v=0", "o=- 1 1 IN IP4 127.0.0.1", "s=-", "t=0 0", "a=group:BUNDLE 0", "m=audio 9 UDP/TLS/RTP/SAVPF 96", "c=IN IP4 0.0.0.0",
-    "a=mid:0", "a=sendonly", "a=rtcp-mux", "a=ice-ufrag:abcd", "a=ice-pwd:0123456789012345678901", "a=setup:actpass",
-    `a=fingerprint:sha-256 ${Array(32).fill("AA").join(":")}`, "a=rtpmap:96 opus/48000/2", ""].join("\r\n");
-  const publish = async (name, tracks) => {
-    const access = new AccessToken(KEY, SECRET, { identity: "encoder" });
-    access.addGrant({ roomJoin: true, room: name });
-    access.roomConfig = new RoomConfiguration({ egress: new RoomEgress({ tracks }) });
-    const headers = { "content-type": "application/sdp", authorization: `Bearer ${await access.toJwt()}` };
-    assert.equal((await fetch(`${node.http}/whip/${name}`, { method: "POST", headers, body: offer })).status, 201);
-  };
-  const refused = async () => Number(/^stoa_egress_automatic_refused_total (\d+)/m.exec(await (await fetch(`${node.http}/metrics`)).text())[1]);
-  const before = await refused();
+scenario(
+  "the token of a WHIP client starts an egress, and those that cannot start are counted",
+  shared,
+  async ({ room }) => {
+    const { node } = shared;
+    const offer = [
+      "v=0",
+      "o=- 1 1 IN IP4 127.0.0.1",
+      "s=-",
+      "t=0 0",
+      "a=group:BUNDLE 0",
+      "m=audio 9 UDP/TLS/RTP/SAVPF 96",
+      "c=IN IP4 0.0.0.0",
+      "a=mid:0",
+      "a=sendonly",
+      "a=rtcp-mux",
+      "a=ice-ufrag:abcd",
+      "a=ice-pwd:0123456789012345678901",
+      "a=setup:actpass",
+      `a=fingerprint:sha-256 ${Array(32).fill("AA").join(":")}`,
+      "a=rtpmap:96 opus/48000/2",
+      "",
+    ].join("\r\n");
+    const publish = async (name, tracks) => {
+      const access = new AccessToken(KEY, SECRET, { identity: "encoder" });
+      access.addGrant({ roomJoin: true, room: name });
+      access.roomConfig = new RoomConfiguration({ egress: new RoomEgress({ tracks }) });
+      const headers = { "content-type": "application/sdp", authorization: `Bearer ${await access.toJwt()}` };
+      assert.equal((await fetch(`${node.http}/whip/${name}`, { method: "POST", headers, body: offer })).status, 201);
+    };
+    const refused = async () =>
+      Number(/^stoa_egress_automatic_refused_total (\d+)/m.exec(await (await fetch(`${node.http}/metrics`)).text())[1]);
+    const before = await refused();
 
-  await publish(room, { filepath: "{room_name}/track" });
-  const { request } = await until("an egress", async () => (await egresses(node).listEgress({ roomName: room }))[0]);
-  assert.equal(request.case, "track");
-  await rooms(node).deleteRoom(room);
+    await publish(room, { filepath: "{room_name}/track" });
+    const { request } = await until("an egress", async () => (await egresses(node).listEgress({ roomName: room }))[0]);
+    assert.equal(request.case, "track");
+    await rooms(node).deleteRoom(room);
 
-  // The first cannot be read, and the path of the second is too long once its variables are filled in.
-  await publish(`${room}-a`, { filepath: "../track" });
-  await publish(`${room}-b`, { filepath: "{room_name}".repeat(200) });
-  await until("two refusals", async () => (await refused()) === before + 2);
-});
+    // The first cannot be read, and the path of the second is too long once its variables are filled in.
+    await publish(`${room}-a`, { filepath: "../track" });
+    await publish(`${room}-b`, { filepath: "{room_name}".repeat(200) });
+    await until("two refusals", async () => (await refused()) === before + 2);
+  },
+);
 
 extended("live playlists go on where the dead node has left them", shared, async ({ room, later }) => {
   const cluster = later(await Cluster.start(3, () => ({ sections: STORES })));
@@ -288,11 +372,19 @@ extended("live playlists go on where the dead node has left them", shared, async
   const [first] = cluster.all;
   await rooms(first).createRoom({ name: room });
   const start = (livePlaylistName) => {
-    const segments = new SegmentedFileOutput({ playlistName: `${room}/all.m3u8`, livePlaylistName, segmentDuration: 1, output: s3() });
+    const segments = new SegmentedFileOutput({
+      playlistName: `${room}/all.m3u8`,
+      livePlaylistName,
+      segmentDuration: 1,
+      output: s3(),
+    });
     return egresses(first).startRoomCompositeEgress(room, { segments }, { audioOnly: true });
   };
   await assert.rejects(start("elsewhere/live.m3u8"), /live_playlist_name/);
-  const { egressId, segmentResults: [{ playlistLocation, livePlaylistLocation }] } = await start("live.m3u8");
+  const {
+    egressId,
+    segmentResults: [{ playlistLocation, livePlaylistLocation }],
+  } = await start("live.m3u8");
 
   await listing(playlistLocation, 3);
   const writer = await writerAmong(cluster.all);
@@ -312,7 +404,10 @@ extended("live playlists go on where the dead node has left them", shared, async
   assert.equal((await ended(heir, egressId)).status, EgressStatus.EGRESS_COMPLETE);
   const last = await listing(playlistLocation, 1);
   assert.match(last.text, /ENDLIST/);
-  assert.deepEqual(heirs.filter((name) => !last.segments.includes(name)), []);
+  assert.deepEqual(
+    heirs.filter((name) => !last.segments.includes(name)),
+    [],
+  );
   assert.ok(played.equals(await readFile(await joined(playlistLocation, heirs))), "a key keeps its media");
 });
 
@@ -323,55 +418,87 @@ extended("a track that never comes is not found", shared, async ({ room, later }
   await assert.rejects(egresses(node).startTrackEgress(room, direct, "TR_none"), { code: "not_found" });
 });
 
-extended("a room records itself, its participants and its tracks, if CreateRoom or a token says so", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const composite = { audioOnly: true, audioMixing: AudioMixing.DUAL_CHANNEL_ALTERNATE, fileOutputs: [file("{room_name}/all.ogg")] };
-  const tracks = new AutoTrackEgress({ filepath: "{room_name}/track", output: s3() });
-  await rooms(node).createRoom({ name: room, egress: new RoomEgress({ room: composite, tracks }) });
-  const ada = later(await speaker(node, room, "ada", LOW));
-  // The first track that the mixer hears is on the left.
-  const [{ egressId: all }] = (await egresses(node).listEgress({ roomName: room })).filter(({ request }) => request.case === "roomComposite");
-  await recorded(node, all, 1);
-  const bob = later(await speaker(node, room, "bob", HIGH));
+extended(
+  "a room records itself, its participants and its tracks, if CreateRoom or a token says so",
+  shared,
+  async ({ room, later }) => {
+    const { node } = shared;
+    const composite = {
+      audioOnly: true,
+      audioMixing: AudioMixing.DUAL_CHANNEL_ALTERNATE,
+      fileOutputs: [file("{room_name}/all.ogg")],
+    };
+    const tracks = new AutoTrackEgress({ filepath: "{room_name}/track", output: s3() });
+    await rooms(node).createRoom({ name: room, egress: new RoomEgress({ room: composite, tracks }) });
+    const ada = later(await speaker(node, room, "ada", LOW));
+    // The first track that the mixer hears is on the left.
+    const [{ egressId: all }] = (await egresses(node).listEgress({ roomName: room })).filter(
+      ({ request }) => request.case === "roomComposite",
+    );
+    await recorded(node, all, 1);
+    const bob = later(await speaker(node, room, "bob", HIGH));
 
-  const other = `${room}-by-token`;
-  const participant = new AutoParticipantEgress({ fileOutputs: [file("{room_name}/{publisher_identity}", {})], options: { case: "advanced", value: SMALL } });
-  const roomConfig = new RoomConfiguration({ egress: new RoomEgress({ participant }) });
-  later(await speaker(node, other, "eve", HIGH, (access) => Object.assign(access, { roomConfig })));
+    const other = `${room}-by-token`;
+    const participant = new AutoParticipantEgress({
+      fileOutputs: [file("{room_name}/{publisher_identity}", {})],
+      options: { case: "advanced", value: SMALL },
+    });
+    const roomConfig = new RoomConfiguration({ egress: new RoomEgress({ participant }) });
+    later(await speaker(node, other, "eve", HIGH, (access) => Object.assign(access, { roomConfig })));
 
-  const running = await until("four egresses", async () => {
-    const all = (await egresses(node).listEgress({ active: true })).filter(({ roomName }) => roomName.startsWith(room));
-    return all.length === 4 && all;
-  });
-  for (const { egressId } of running) await recorded(node, egressId, 2);
-  for (const name of [room, other]) await rooms(node).deleteRoom(name);
-  const found = {};
-  for (const { egressId } of running) {
-    const { location, path } = await fileOf(await completed(node, egressId));
-    found[location] = await heard(path);
-  }
-  assert.deepEqual(found, {
-    [`s3://archive/${room}/all.ogg`]: [[LOW], [HIGH]],
-    [`s3://archive/${room}/track-${ada.microphone}.ogg`]: [[LOW], [LOW]],
-    [`s3://archive/${room}/track-${bob.microphone}.ogg`]: [[HIGH], [HIGH]],
-    [`s3://lives/calls/${other}/eve.mp4`]: [[HIGH], [HIGH]],
-  });
-});
+    const running = await until("four egresses", async () => {
+      const all = (await egresses(node).listEgress({ active: true })).filter(({ roomName }) =>
+        roomName.startsWith(room),
+      );
+      return all.length === 4 && all;
+    });
+    for (const { egressId } of running) await recorded(node, egressId, 2);
+    for (const name of [room, other]) await rooms(node).deleteRoom(name);
+    const found = {};
+    for (const { egressId } of running) {
+      const { location, path } = await fileOf(await completed(node, egressId));
+      found[location] = await heard(path);
+    }
+    assert.deepEqual(found, {
+      [`s3://archive/${room}/all.ogg`]: [[LOW], [HIGH]],
+      [`s3://archive/${room}/track-${ada.microphone}.ogg`]: [[LOW], [LOW]],
+      [`s3://archive/${room}/track-${bob.microphone}.ogg`]: [[HIGH], [HIGH]],
+      [`s3://lives/calls/${other}/eve.mp4`]: [[HIGH], [HIGH]],
+    });
+  },
+);
 
 extended("a track of H.264 that changes its resolution is one file", shared, async ({ room, later }) => {
   const { node } = shared;
   const sizes = ["160x90", "320x180"];
   const coding = ["-c:v", "libx264", "-preset", "ultrafast", "-pix_fmt", "yuv420p", "-g", "10"];
   for (const size of sizes) {
-    await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", `testsrc2=size=${size}:rate=10:duration=2`, ...coding, `${size}.ts`], { cwd: node.data });
+    await run(
+      "ffmpeg",
+      ["-v", "error", "-f", "lavfi", "-i", `testsrc2=size=${size}:rate=10:duration=2`, ...coding, `${size}.ts`],
+      { cwd: node.data },
+    );
   }
-  await writeFile(join(node.data, "turns.txt"), sizes.map((size) => `file ${size}.ts\n`).join("").repeat(30));
+  await writeFile(
+    join(node.data, "turns.txt"),
+    sizes
+      .map((size) => `file ${size}.ts\n`)
+      .join("")
+      .repeat(30),
+  );
   await run("ffmpeg", ["-v", "error", "-f", "concat", "-i", "turns.txt", "-c", "copy", "turns.ts"], { cwd: node.data });
-  const ingress = await new IngressClient(node.http, KEY, SECRET).createIngress(IngressInput.RTMP_INPUT, { roomName: room, participantIdentity: "show" });
+  const ingress = await new IngressClient(node.http, KEY, SECRET).createIngress(IngressInput.RTMP_INPUT, {
+    roomName: room,
+    participantIdentity: "show",
+  });
   later(passOn(join(node.data, "turns.ts"), `${ingress.url}/${ingress.streamKey}`));
   const { sid } = await until("the track", async () => (await rooms(node).listParticipants(room))[0]?.tracks[0]);
 
-  const { egressId } = await egresses(node).startTrackEgress(room, new DirectFileOutput({ filepath: room, output: s3() }), sid);
+  const { egressId } = await egresses(node).startTrackEgress(
+    room,
+    new DirectFileOutput({ filepath: room, output: s3() }),
+    sid,
+  );
   await until("three pieces", async () => (await recordings(node, egressId)).length >= 3);
   await egresses(node).stopEgress(egressId);
   const { path } = await fileOf(await completed(node, egressId));
@@ -381,12 +508,18 @@ extended("a track of H.264 that changes its resolution is one file", shared, asy
 
 extended("a participant who comes back does not replace their earlier file", shared, async ({ room, later }) => {
   const { node } = shared;
-  const participant = new AutoParticipantEgress({ fileOutputs: [file("{room_name}/{publisher_identity}")], options: { case: "advanced", value: SMALL } });
+  const participant = new AutoParticipantEgress({
+    fileOutputs: [file("{room_name}/{publisher_identity}")],
+    options: { case: "advanced", value: SMALL },
+  });
   await rooms(node).createRoom({ name: room, egress: new RoomEgress({ participant }) });
   const names = [];
   for (const hertz of [LOW, HIGH]) {
     const ada = later(await speaker(node, room, "ada", hertz));
-    const { egressId } = await until("an egress", async () => (await egresses(node).listEgress({ roomName: room, active: true }))[0]);
+    const { egressId } = await until(
+      "an egress",
+      async () => (await egresses(node).listEgress({ roomName: room, active: true }))[0],
+    );
     await recorded(node, egressId, 1);
     await ada.ask("leave");
     names.push((await completed(node, egressId)).fileResults[0].filename);
@@ -398,7 +531,8 @@ extended("a participant who comes back does not replace their earlier file", sha
 scenario("an egress fails if its bucket refuses the file, and its recording is kept", shared, async ({ room }) => {
   const { node } = shared;
   await rooms(node).createRoom({ name: room });
-  const start = (bucket) => egresses(node).startRoomCompositeEgress(room, { file: file("a.ogg", s3(bucket)) }, { audioOnly: true });
+  const start = (bucket) =>
+    egresses(node).startRoomCompositeEgress(room, { file: file("a.ogg", s3(bucket)) }, { audioOnly: true });
   await assert.rejects(start("elsewhere"), /s3\.bucket is neither/);
 
   const { egressId } = await start("never-made");
@@ -414,60 +548,77 @@ scenario("an egress fails if its bucket refuses the file, and its recording is k
   assert.deepEqual((await fileOf(kept)).codecs, ["opus"]);
 });
 
-extended("without a bucket the files are among the recordings, and private webhooks are refused", shared, async ({ room, later }) => {
-  const limited = "the secret of a key that may not record anything";
-  const config = '[key_grants]\nmeetings = ["roomCreate"]\n';
-  const node = await StoaNode.start({ config, env: { STOA_KEYS: `${KEY}: ${SECRET}\nmeetings: ${limited}` } });
-  later({ close: () => node.stop() });
-  const automatic = { name: room, egress: new RoomEgress({ tracks: {} }) };
-  await assert.rejects(new RoomServiceClient(node.http, "meetings", limited).createRoom(automatic), /roomRecord/);
-  const odd = { name: room, egress: new RoomEgress({ room: { options: { case: "advanced", value: { width: 333 } } } }) };
-  await assert.rejects(rooms(node).createRoom(odd), /width and height/);
-  const hooks = await Webhooks.listen();
-  later({ close: async () => hooks.close() });
-  const ada = later(await speaker(node, room, "ada", LOW));
-  const camera = (await ada.ask("publish", { source: "camera", simulcast: false, codec: "H264" })).sid;
-  const client = egresses(node);
-  const start = (path, options) => client.startRoomCompositeEgress(room, { file: file(path, {}) }, options);
-  await assert.rejects(start("a.ogg", { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] }), /webhooks\[0\]\.url leads/);
+extended(
+  "without a bucket the files are among the recordings, and private webhooks are refused",
+  shared,
+  async ({ room, later }) => {
+    const limited = "the secret of a key that may not record anything";
+    const config = '[key_grants]\nmeetings = ["roomCreate"]\n';
+    const node = await StoaNode.start({ config, env: { STOA_KEYS: `${KEY}: ${SECRET}\nmeetings: ${limited}` } });
+    later({ close: () => node.stop() });
+    const automatic = { name: room, egress: new RoomEgress({ tracks: {} }) };
+    await assert.rejects(new RoomServiceClient(node.http, "meetings", limited).createRoom(automatic), /roomRecord/);
+    const odd = {
+      name: room,
+      egress: new RoomEgress({ room: { options: { case: "advanced", value: { width: 333 } } } }),
+    };
+    await assert.rejects(rooms(node).createRoom(odd), /width and height/);
+    const hooks = await Webhooks.listen();
+    later({ close: async () => hooks.close() });
+    const ada = later(await speaker(node, room, "ada", LOW));
+    const camera = (await ada.ask("publish", { source: "camera", simulcast: false, codec: "H264" })).sid;
+    const client = egresses(node);
+    const start = (path, options) => client.startRoomCompositeEgress(room, { file: file(path, {}) }, options);
+    await assert.rejects(
+      start("a.ogg", { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] }),
+      /webhooks\[0\]\.url leads/,
+    );
 
-  const started = {
-    "talks_a.ogg": [await start("talks/a.ogg", { audioOnly: true }), "opus"],
-    "mute.mp4": [await start("mute.mp4", { videoOnly: true, encodingOptions: SMALL }), "h264"],
-    "camera.mp4": [await client.startTrackEgress(room, new DirectFileOutput({ filepath: "camera" }), camera), "h264"],
-  };
-  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
-  for (const [name, [{ egressId }, codec]] of Object.entries(started)) {
-    await recorded(node, egressId, 2);
-    await client.stopEgress(egressId);
-    const [{ filename, location }] = (await completed(node, egressId)).fileResults;
-    assert.equal(filename, name);
-    const answer = await fetch(new URL(location, node.http), { headers });
-    await writeFile(join(node.data, name), Buffer.from(await answer.arrayBuffer()));
-    assert.deepEqual((await inspect(join(node.data, name))).codecs, [codec]);
-  }
-  assert.deepEqual(await recordings(node, ""), Object.keys(started).sort());
-});
+    const started = {
+      "talks_a.ogg": [await start("talks/a.ogg", { audioOnly: true }), "opus"],
+      "mute.mp4": [await start("mute.mp4", { videoOnly: true, encodingOptions: SMALL }), "h264"],
+      "camera.mp4": [await client.startTrackEgress(room, new DirectFileOutput({ filepath: "camera" }), camera), "h264"],
+    };
+    const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
+    for (const [name, [{ egressId }, codec]] of Object.entries(started)) {
+      await recorded(node, egressId, 2);
+      await client.stopEgress(egressId);
+      const [{ filename, location }] = (await completed(node, egressId)).fileResults;
+      assert.equal(filename, name);
+      const answer = await fetch(new URL(location, node.http), { headers });
+      await writeFile(join(node.data, name), Buffer.from(await answer.arrayBuffer()));
+      assert.deepEqual((await inspect(join(node.data, name))).codecs, [codec]);
+    }
+    assert.deepEqual(await recordings(node, ""), Object.keys(started).sort());
+  },
+);
 
-scenario("the file is one also if the recording node dies, and the result names the gap", shared, async ({ room, later }) => {
-  const hooks = await Webhooks.listen();
-  later({ close: async () => hooks.close() });
-  const cluster = later(await Cluster.start(3, () => ({ sections: `${STORES}private_networks = true\n` })));
-  await cluster.linked();
-  const [first] = cluster.all;
-  await rooms(first).createRoom({ name: room });
-  const options = { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] };
-  const { egressId } = await egresses(first).startRoomCompositeEgress(room, { file: file(`${room}.ogg`) }, options);
+scenario(
+  "the file is one also if the recording node dies, and the result names the gap",
+  shared,
+  async ({ room, later }) => {
+    const hooks = await Webhooks.listen();
+    later({ close: async () => hooks.close() });
+    const cluster = later(await Cluster.start(3, () => ({ sections: `${STORES}private_networks = true\n` })));
+    await cluster.linked();
+    const [first] = cluster.all;
+    await rooms(first).createRoom({ name: room });
+    const options = { audioOnly: true, webhooks: [new WebhookConfig({ url: hooks.url })] };
+    const { egressId } = await egresses(first).startRoomCompositeEgress(room, { file: file(`${room}.ogg`) }, options);
 
-  const writer = await writerAmong(cluster.all);
-  await recorded(writer, egressId, 5);
-  await writer.end("SIGKILL");
-  const heir = await writerAmong(cluster.all.filter((node) => node !== writer));
-  await recorded(heir, egressId, 3);
-  await egresses(heir).stopEgress(egressId);
+    const writer = await writerAmong(cluster.all);
+    await recorded(writer, egressId, 5);
+    await writer.end("SIGKILL");
+    const heir = await writerAmong(cluster.all.filter((node) => node !== writer));
+    await recorded(heir, egressId, 3);
+    await egresses(heir).stopEgress(egressId);
 
-  const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
-  assert.deepEqual([egressInfo.status, egressInfo.error], [EgressStatus.EGRESS_COMPLETE, "a part of the recording is missing"]);
-  assert.match(egressInfo.details, /stopped while recording/);
-  assert.ok((await fileOf(egressInfo)).seconds >= 6);
-});
+    const { egressInfo } = await until("the egress's own webhook", () => hooks.of("egress_ended")[0]);
+    assert.deepEqual(
+      [egressInfo.status, egressInfo.error],
+      [EgressStatus.EGRESS_COMPLETE, "a part of the recording is missing"],
+    );
+    assert.match(egressInfo.details, /stopped while recording/);
+    assert.ok((await fileOf(egressInfo)).seconds >= 6);
+  },
+);

@@ -4,7 +4,17 @@ import { strict as assert } from "node:assert";
 
 import { ask, Platform } from "../../e2e/live/kit/platform.mjs";
 import { isLive, probe } from "../../e2e/live/kit/stream.mjs";
-import { backEnd, beepsAfterFlashes, capture, Encoder, greenStill, greenVideo, pageShows, playByHlsJs, Screen } from "../../e2e/live/kit/switching.mjs";
+import {
+  backEnd,
+  beepsAfterFlashes,
+  capture,
+  Encoder,
+  greenStill,
+  greenVideo,
+  pageShows,
+  playByHlsJs,
+  Screen,
+} from "../../e2e/live/kit/switching.mjs";
 import { Viewer } from "../../e2e/live/kit/viewer.mjs";
 import { Balancer } from "../../harness/balancer.mjs";
 import { Browser } from "../../harness/browser.mjs";
@@ -15,7 +25,12 @@ import { grows, until } from "../../harness/wait.mjs";
 
 const SWITCHES = 50;
 const SIGNALS = ["SIGSTOP", "SIGKILL", "SIGINT"];
-const env = { ...EAGER, STOA_LIVE__PUSH__OPEN: "true", STOA_LIVE__PLAY__OPEN: "true", STOA_EGRESS__PRIVATE_NETWORKS: "true" };
+const env = {
+  ...EAGER,
+  STOA_LIVE__PUSH__OPEN: "true",
+  STOA_LIVE__PLAY__OPEN: "true",
+  STOA_EGRESS__PRIVATE_NETWORKS: "true",
+};
 
 const path = (stream) => `/v1/streams/${stream}/failover`;
 
@@ -39,7 +54,10 @@ async function start(later, stream, file, settings = {}) {
 }
 
 async function fiftySwitches({ room, later }) {
-  const { cluster, balancer, statusIs } = await start(later, room, await greenVideo(), { onStop: "slate", switchBackAfter: 1 });
+  const { cluster, balancer, statusIs } = await start(later, room, await greenVideo(), {
+    onStop: "slate",
+    switchBackAfter: 1,
+  });
   const [first, second, third] = cluster.all;
   const chromium = later(await Browser.lightChromium());
   const { url } = await Platform.at("key");
@@ -92,89 +110,122 @@ async function fiftySwitches({ room, later }) {
   const packets = await probe(saved.path, 3600);
   for (const kind of ["video", "audio"]) {
     const times = packets[kind].map(({ dts_time }) => Number(dts_time));
-    assert.deepEqual(times.filter((time, at) => time <= times[at - 1]), [], `the DTS of ${kind} rises`);
+    assert.deepEqual(
+      times.filter((time, at) => time <= times[at - 1]),
+      [],
+      `the DTS of ${kind} rises`,
+    );
   }
   const delays = await beepsAfterFlashes(saved.path);
   assert.ok(delays.length > SWITCHES, `only ${delays.length} flashes`);
-  assert.deepEqual(delays.filter((seconds) => !(Math.abs(seconds) <= 0.1)), []);
-  console.log(`${expected.length - 1} switches, ${delays.length} flashes, beeps ${Math.min(...delays).toFixed(3)} to ${Math.max(...delays).toFixed(3)} s later`);
+  assert.deepEqual(
+    delays.filter((seconds) => !(Math.abs(seconds) <= 0.1)),
+    [],
+  );
+  console.log(
+    `${expected.length - 1} switches, ${delays.length} flashes, beeps ${Math.min(...delays).toFixed(3)} to ${Math.max(...delays).toFixed(3)} s later`,
+  );
 }
 
-extended("fifty switches disconnect no viewer, and audio stays within 100 ms of video", {}, fiftySwitches, { timeoutMs: 900_000 });
-
-scenario("when the switcher's node dies, the backup goes on, and when its node dies too, the slate", {}, async ({ room, later }) => {
-  const { cluster, statusIs } = await start(later, room, await greenStill());
-  const [first, second, third] = cluster.all;
-  later(new Encoder(first, room, "red"));
-  await isLive(third, room);
-  later(new Encoder(second, `${room}?backup=1`, "blue"));
-  const viewer = later(new Screen(`${third.http}/live/${room}.flv`));
-  await viewer.shows("red");
-  await statusIs({ onAir: "primary", node: 1, encoders: ["primary", "backup"] });
-
-  await first.end();
-  await viewer.shows("blue");
-  await statusIs({ onAir: "backup", encoders: ["backup"] });
-
-  await first.spawn();
-  await backEnd(first).ask("GET", path(room));
-  await second.end();
-  await viewer.shows("green");
-  later(new Encoder(third, room, "red"));
-  await viewer.shows("red");
-  assert.deepEqual(viewer.colours, ["red", "blue", "green", "red"]);
+extended("fifty switches disconnect no viewer, and audio stays within 100 ms of video", {}, fiftySwitches, {
+  timeoutMs: 900_000,
 });
 
-extended("after a stop of all nodes no slate goes on air, and the next encoder is switched", {}, async ({ room, later }) => {
-  const { cluster, statusIs } = await start(later, room, await greenStill());
-  const [first] = cluster.all;
-  later(new Encoder(first, room, "red"));
-  await statusIs({ onAir: "primary" });
+scenario(
+  "when the switcher's node dies, the backup goes on, and when its node dies too, the slate",
+  {},
+  async ({ room, later }) => {
+    const { cluster, statusIs } = await start(later, room, await greenStill());
+    const [first, second, third] = cluster.all;
+    later(new Encoder(first, room, "red"));
+    await isLive(third, room);
+    later(new Encoder(second, `${room}?backup=1`, "blue"));
+    const viewer = later(new Screen(`${third.http}/live/${room}.flv`));
+    await viewer.shows("red");
+    await statusIs({ onAir: "primary", node: 1, encoders: ["primary", "backup"] });
 
-  await Promise.all(cluster.all.map((node) => node.end()));
-  await Promise.all(cluster.all.map((node) => node.spawn()));
-  await until("the failover to be off", async () => !(await backEnd(first).ask("GET", path(room))).status.onAir);
-  await until("the session to end", async () => (await ask(first, "GET", `/v1/streams/${room}`)).body.session.state === "ended");
-  for (const node of cluster.all) assert.equal(await node.counted("stoa_live_switches_total", "source", "slate"), 0);
+    await first.end();
+    await viewer.shows("blue");
+    await statusIs({ onAir: "backup", encoders: ["backup"] });
 
-  later(new Encoder(first, room, "red"));
-  await statusIs({ onAir: "primary" });
-});
+    await first.spawn();
+    await backEnd(first).ask("GET", path(room));
+    await second.end();
+    await viewer.shows("green");
+    later(new Encoder(third, room, "red"));
+    await viewer.shows("red");
+    assert.deepEqual(viewer.colours, ["red", "blue", "green", "red"]);
+  },
+);
 
-extended("the stream ends without its slate when its last encoder stops cleanly at another node than the switcher's", {}, async ({ room, later }) => {
-  const { cluster, statusIs } = await start(later, room, await greenStill());
-  const [first, second, third] = cluster.all;
-  const primary = later(new Encoder(first, room, "red"));
-  await isLive(third, room);
-  const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
-  const viewer = later(new Screen(`${third.http}/live/${room}.flv`));
-  await viewer.shows("red");
-  await statusIs({ encoders: ["primary", "backup"] });
+extended(
+  "after a stop of all nodes no slate goes on air, and the next encoder is switched",
+  {},
+  async ({ room, later }) => {
+    const { cluster, statusIs } = await start(later, room, await greenStill());
+    const [first] = cluster.all;
+    later(new Encoder(first, room, "red"));
+    await statusIs({ onAir: "primary" });
 
-  await primary.fail("SIGINT");
-  // Longer than a node keeps a copy that nobody watches.
-  await viewer.shows("blue", 35 * 25);
-  await statusIs({ onAir: "backup", node: 1 });
-  await backup.fail("SIGINT");
-  await until("the viewer to be told the end", () => !viewer.isConnected);
-  assert.deepEqual(viewer.colours, ["red", "blue"]);
-});
+    await Promise.all(cluster.all.map((node) => node.end()));
+    await Promise.all(cluster.all.map((node) => node.spawn()));
+    await until("the failover to be off", async () => !(await backEnd(first).ask("GET", path(room))).status.onAir);
+    await until(
+      "the session to end",
+      async () => (await ask(first, "GET", `/v1/streams/${room}`)).body.session.state === "ended",
+    );
+    for (const node of cluster.all) assert.equal(await node.counted("stoa_live_switches_total", "source", "slate"), 0);
 
-extended("deleting a failover gives the primary its name back from a switcher on another node", {}, async ({ room, later }) => {
-  const { cluster, balancer, statusIs } = await start(later, room, await greenStill(), { switchBackAfter: 0 });
-  const [first, second, third] = cluster.all;
-  const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
-  await isLive(third, room);
-  const primary = later(new Encoder(first, room, "red"));
-  const viewers = [second, third].map((node) => later(new Screen(`${node.http}/live/${room}.flv`)));
-  await statusIs({ onAir: "primary", node: 2 });
+    later(new Encoder(first, room, "red"));
+    await statusIs({ onAir: "primary" });
+  },
+);
 
-  await backEnd(balancer).ask("DELETE", path(room));
-  await until("the origin to be the primary's node", async () => (await ask(third, "GET", "/v1/streams")).body.lives[0].node === 1);
-  for (const viewer of viewers) await viewer.shows("red", 75);
-  await until("the backup to be disconnected", () => !backup.isRunning);
-  assert.ok(primary.isRunning);
-});
+extended(
+  "the stream ends without its slate when its last encoder stops cleanly at another node than the switcher's",
+  {},
+  async ({ room, later }) => {
+    const { cluster, statusIs } = await start(later, room, await greenStill());
+    const [first, second, third] = cluster.all;
+    const primary = later(new Encoder(first, room, "red"));
+    await isLive(third, room);
+    const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
+    const viewer = later(new Screen(`${third.http}/live/${room}.flv`));
+    await viewer.shows("red");
+    await statusIs({ encoders: ["primary", "backup"] });
+
+    await primary.fail("SIGINT");
+    // Longer than a node keeps a copy that nobody watches.
+    await viewer.shows("blue", 35 * 25);
+    await statusIs({ onAir: "backup", node: 1 });
+    await backup.fail("SIGINT");
+    await until("the viewer to be told the end", () => !viewer.isConnected);
+    assert.deepEqual(viewer.colours, ["red", "blue"]);
+  },
+);
+
+extended(
+  "deleting a failover gives the primary its name back from a switcher on another node",
+  {},
+  async ({ room, later }) => {
+    const { cluster, balancer, statusIs } = await start(later, room, await greenStill(), { switchBackAfter: 0 });
+    const [first, second, third] = cluster.all;
+    const backup = later(new Encoder(second, `${room}?backup=1`, "blue"));
+    await isLive(third, room);
+    const primary = later(new Encoder(first, room, "red"));
+    const viewers = [second, third].map((node) => later(new Screen(`${node.http}/live/${room}.flv`)));
+    await statusIs({ onAir: "primary", node: 2 });
+
+    await backEnd(balancer).ask("DELETE", path(room));
+    await until(
+      "the origin to be the primary's node",
+      async () => (await ask(third, "GET", "/v1/streams")).body.lives[0].node === 1,
+    );
+    for (const viewer of viewers) await viewer.shows("red", 75);
+    await until("the backup to be disconnected", () => !backup.isRunning);
+    assert.ok(primary.isRunning);
+  },
+);
 
 extended("a node without a leader keeps switching", {}, async ({ room, later }) => {
   const { cluster, statusIs } = await start(later, room, await greenStill(), { switchBackAfter: 0 });
@@ -187,7 +238,9 @@ extended("a node without a leader keeps switching", {}, async ({ room, later }) 
   await statusIs({ onAir: "primary", encoders: ["primary", "backup"] });
 
   await Promise.all(others.map((node) => node.end()));
-  await until("the node to give up its leases", () => first.log.some((line) => line.includes("no leader; stopping this node's jobs")));
+  await until("the node to give up its leases", () =>
+    first.log.some((line) => line.includes("no leader; stopping this node's jobs")),
+  );
   await primary.fail("SIGKILL");
   await viewer.shows("blue");
   await backup.fail("SIGKILL");
@@ -197,20 +250,26 @@ extended("a node without a leader keeps switching", {}, async ({ room, later }) 
   assert.deepEqual(viewer.colours, ["red", "blue", "green", "red"]);
 });
 
-extended("a browser that publishes VP8 and Opus gets a slate that its WHEP viewers decode", {}, async ({ room, later }) => {
-  const { cluster } = await start(later, room, await greenVideo(), { onStop: "slate" });
-  const [first, second] = cluster.all;
-  const chromium = later(await Browser.lightChromium());
-  const page = await chromium.open(`${first.http}/healthz`);
-  await page.evaluate(publishRedByWhip, `${first.http}/whip/live/${room}`);
-  await until("the stream to be live", async () => (await ask(second, "GET", "/v1/streams")).body.lives?.some(({ live }) => live));
-  const viewer = later(await Viewer.start(chromium, `${second.http}/whep/live/${room}`));
-  await pageShows(viewer.page, "WHEP", "red");
+extended(
+  "a browser that publishes VP8 and Opus gets a slate that its WHEP viewers decode",
+  {},
+  async ({ room, later }) => {
+    const { cluster } = await start(later, room, await greenVideo(), { onStop: "slate" });
+    const [first, second] = cluster.all;
+    const chromium = later(await Browser.lightChromium());
+    const page = await chromium.open(`${first.http}/healthz`);
+    await page.evaluate(publishRedByWhip, `${first.http}/whip/live/${room}`);
+    await until("the stream to be live", async () =>
+      (await ask(second, "GET", "/v1/streams")).body.lives?.some(({ live }) => live),
+    );
+    const viewer = later(await Viewer.start(chromium, `${second.http}/whep/live/${room}`));
+    await pageShows(viewer.page, "WHEP", "red");
 
-  await page.close();
-  await pageShows(viewer.page, "WHEP", "green");
-  await viewer.seesAndHears();
-});
+    await page.close();
+    await pageShows(viewer.page, "WHEP", "green");
+    await viewer.seesAndHears();
+  },
+);
 
 /** Runs in a page. */
 async function publishRedByWhip(url) {
@@ -221,10 +280,16 @@ async function publishRedByWhip(url) {
 
   const peer = new RTCPeerConnection();
   const video = peer.addTransceiver(canvas.captureStream().getTracks()[0], { direction: "sendonly" });
-  video.setCodecPreferences(RTCRtpReceiver.getCapabilities("video").codecs.filter(({ mimeType }) => mimeType === "video/VP8"));
+  video.setCodecPreferences(
+    RTCRtpReceiver.getCapabilities("video").codecs.filter(({ mimeType }) => mimeType === "video/VP8"),
+  );
   peer.addTransceiver(microphone.getTracks()[0], { direction: "sendonly" });
   await peer.setLocalDescription();
-  const answer = await fetch(url, { method: "POST", headers: { "content-type": "application/sdp" }, body: peer.localDescription.sdp });
+  const answer = await fetch(url, {
+    method: "POST",
+    headers: { "content-type": "application/sdp" },
+    body: peer.localDescription.sdp,
+  });
   await peer.setRemoteDescription({ type: "answer", sdp: await answer.text() });
   window.peer = peer;
 }

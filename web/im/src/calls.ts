@@ -71,7 +71,11 @@ export class Calls {
     const { conversation } = call;
     this.timers.get(conversation)?.();
     this.timers.delete(conversation);
-    if (call.ringing === true) this.timers.set(conversation, this.host.after(RINGS_MS_MAX, () => this.silence(conversation)));
+    if (call.ringing === true)
+      this.timers.set(
+        conversation,
+        this.host.after(RINGS_MS_MAX, () => this.silence(conversation)),
+      );
 
     this.latest.delete(conversation);
     this.latest.set(conversation, call);
@@ -112,7 +116,11 @@ export function callSummary(content: Content | undefined): CallSummary | undefin
   try {
     const data = JSON.parse(atob(content.custom.data ?? "")) as Record<string, unknown>;
     const outcome = (["missed", "declined", "ended"] as const).find((known) => known === data.outcome);
-    return { video: data.video === true, outcome, durationMs: typeof data.durationMs === "number" ? data.durationMs : 0 };
+    return {
+      video: data.video === true,
+      outcome,
+      durationMs: typeof data.durationMs === "number" ? data.durationMs : 0,
+    };
   } catch {
     // Any user can send a message of this kind.
     return undefined;

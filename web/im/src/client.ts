@@ -25,7 +25,19 @@ import type { Settings } from "./state/settings.js";
 import type { Threads } from "./state/threads.js";
 import type { Store } from "./store/store.js";
 import { SharedSocket } from "./tabs/browser.js";
-import type { Body, Content, Group, Long, Member, Options, ReportReason, RequestFields, RequestName, Responses, Status } from "./wire.js";
+import type {
+  Body,
+  Content,
+  Group,
+  Long,
+  Member,
+  Options,
+  ReportReason,
+  RequestFields,
+  RequestName,
+  Responses,
+  Status,
+} from "./wire.js";
 
 export type { ClientOptions };
 
@@ -65,7 +77,15 @@ export class Client {
   private isStarted = false;
 
   constructor(options: ClientOptions) {
-    this.shared = options.shareTabs === true ? new SharedSocket(options.host, options.user, () => this.start(), () => this.loggedOutElsewhere()) : undefined;
+    this.shared =
+      options.shareTabs === true
+        ? new SharedSocket(
+            options.host,
+            options.user,
+            () => this.start(),
+            () => this.loggedOutElsewhere(),
+          )
+        : undefined;
     const model = new Model({ ...options, host: this.shared?.host ?? options.host });
 
     this.model = model;
@@ -141,7 +161,9 @@ export class Client {
   start(): void {
     const { link, context } = this.model;
     if (!this.isStarted) context.storage.open((hasClaim) => void this.takeOverStore(hasClaim));
-    this.unwatchStore ??= this.store?.watchOthers?.((news) => (news === "erased" ? this.loggedOutElsewhere() : this.model.adopt()));
+    this.unwatchStore ??= this.store?.watchOthers?.((news) =>
+      news === "erased" ? this.loggedOutElsewhere() : this.model.adopt(),
+    );
     this.isStarted = true;
 
     if (!this.isRestored) return;
@@ -192,7 +214,10 @@ export class Client {
     this.stop();
     this.shared?.logOut();
 
-    const [isPushTargetRemoved] = await Promise.all([removePushTarget(context.host, origin, tokens, lastAccess), context.storage.erase()]);
+    const [isPushTargetRemoved] = await Promise.all([
+      removePushTarget(context.host, origin, tokens, lastAccess),
+      context.storage.erase(),
+    ]);
     return { isPushTargetRemoved };
   }
 
@@ -213,7 +238,9 @@ export class Client {
 
   /** Messages not read, in all listed conversations that are not muted. */
   unread(): number {
-    return this.model.conversations.listed().reduce((sum, { id, listed, unread }) => sum + (listed && !this.muted(id) ? unread : 0), 0);
+    return this.model.conversations
+      .listed()
+      .reduce((sum, { id, listed, unread }) => sum + (listed && !this.muted(id) ? unread : 0), 0);
   }
 
   /** A display name: the user's own remark, else the profile name, else the id. */
@@ -222,7 +249,10 @@ export class Client {
     if (remark) return remark;
 
     const profile = this.profiles.of(user);
-    return (profile === undefined ? this.conversations.get(privateConversation(this.user, user))?.title : profile.name) || user;
+    return (
+      (profile === undefined ? this.conversations.get(privateConversation(this.user, user))?.title : profile.name) ||
+      user
+    );
   }
 
   muted(id: string): boolean {
@@ -313,9 +343,15 @@ export class Client {
   }
 
   /** A page of the server's search, the newest first. While there is a `next`, pass it as `after` to search on. */
-  async searchServer(words: string, fields: Omit<RequestFields<"search">, "words"> = {}): Promise<{ found: Found[]; next: string }> {
+  async searchServer(
+    words: string,
+    fields: Omit<RequestFields<"search">, "words"> = {},
+  ): Promise<{ found: Found[]; next: string }> {
     const { messages = [], next = "" } = await this.request("search", { ...fields, words });
-    return { found: messages.map(({ conversation, message }) => ({ conversation, message: readMessage(message) })), next };
+    return {
+      found: messages.map(({ conversation, message }) => ({ conversation, message: readMessage(message) })),
+      next,
+    };
   }
 
   /** Asks who has read and received a message. A reply is read in its thread. */

@@ -5,7 +5,19 @@ import type { Message } from "./state/log.js";
 type Listener = (id: string, message: Message) => void;
 
 /** What changed. `id` says of which: a conversation, or a user for presence; empty where it is about all. */
-export type EventName = "state" | "conversations" | "messages" | "typing" | "presence" | "people" | "group" | "calls" | "scheduled" | "live" | "store" | "changes";
+export type EventName =
+  | "state"
+  | "conversations"
+  | "messages"
+  | "typing"
+  | "presence"
+  | "people"
+  | "group"
+  | "calls"
+  | "scheduled"
+  | "live"
+  | "store"
+  | "changes";
 
 /** The one event that says what has happened, and not only where. */
 type AnyEvent = EventName | "message";

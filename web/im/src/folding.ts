@@ -15,12 +15,23 @@ const DIGIT = /\p{Nd}/u;
 const USUAL_LETTERS: Record<string, string> = { ς: "σ", "\u06cc": "\u064a", "\u0649": "\u064a", "\u06a9": "\u0643" };
 
 /** The marks of the scripts in which they are optional, but not the voicing of kana. */
-const OPTIONAL_MARK = /(?!\u3099|\u309a)(?=\p{Mn})[\p{sc=Inherited}\p{sc=Cyrillic}\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}]/u;
+const OPTIONAL_MARK =
+  /(?!\u3099|\u309a)(?=\p{Mn})[\p{sc=Inherited}\p{sc=Cyrillic}\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}]/u;
 /** Skin tones, the Arabic tatweel, and the Devanagari nukta. */
 const OTHER_MARK = /\p{Emoji_Modifier}|\u0640|\u093c/u;
 /** Letters that Unicode does not take apart. */
 const PLAIN_LETTERS: Record<string, string> = {
-  ł: "l", ø: "o", đ: "d", ð: "d", ħ: "h", æ: "ae", œ: "oe", þ: "th", "\u0671": "\u0627", "\u0629": "\u0647", "\u06d5": "\u0647",
+  ł: "l",
+  ø: "o",
+  đ: "d",
+  ð: "d",
+  ħ: "h",
+  æ: "ae",
+  œ: "oe",
+  þ: "th",
+  "\u0671": "\u0627",
+  "\u0629": "\u0647",
+  "\u06d5": "\u0647",
 };
 const NOT_ASCII = /\P{ASCII}/gu;
 
@@ -44,7 +55,11 @@ export function hasTerms(text: string, terms: string[]): boolean {
 
 /** A text as terms are looked for in it: folded, and with one space between its words. */
 export function searchable(text: string): string {
-  return text.replace(NORMALISED, fold).replaceAll("\0", " ").replace(/\p{White_Space}+/gu, " ").trim();
+  return text
+    .replace(NORMALISED, fold)
+    .replaceAll("\0", " ")
+    .replace(/\p{White_Space}+/gu, " ")
+    .trim();
 }
 
 /** A folded text without accents, vowel points and skin tones. */
@@ -62,8 +77,12 @@ function fold(text: string): string {
   // The dot of the Turkish capital I says nothing more.
   const dotless = small.replace(/i\u0307+/g, "i");
 
-  const punctuated = dotless.replace(QUOTATION_MARKS, (mark) => (APOSTROPHES.test(mark) ? "'" : '"')).replace(/\p{Dash}/gu, "-");
-  return punctuated.replace(NOT_ASCII, (letter) => (DIGIT.test(letter) ? asciiDigit(letter) : (USUAL_LETTERS[letter] ?? letter))).normalize("NFC");
+  const punctuated = dotless
+    .replace(QUOTATION_MARKS, (mark) => (APOSTROPHES.test(mark) ? "'" : '"'))
+    .replace(/\p{Dash}/gu, "-");
+  return punctuated
+    .replace(NOT_ASCII, (letter) => (DIGIT.test(letter) ? asciiDigit(letter) : (USUAL_LETTERS[letter] ?? letter)))
+    .normalize("NFC");
 }
 
 /** Unicode promises that decimal digits stand in rows of ten, from zero up. */

@@ -1,6 +1,19 @@
 // Client library for Stoa's chat socket, as specified in docs/chat/protocol.md.
 
-export { ApiError, codeInfo, logIn, logInByCode, logOut, refresh, requestCode, signUp, tokensOf, type CodeInfo, type Keeper, type LogIn } from "./account.js";
+export {
+  ApiError,
+  codeInfo,
+  logIn,
+  logInByCode,
+  logOut,
+  refresh,
+  requestCode,
+  signUp,
+  tokensOf,
+  type CodeInfo,
+  type Keeper,
+  type LogIn,
+} from "./account.js";
 export { Calls, callSummary, type CallAccess, type CallSummary } from "./calls.js";
 export { Directory, type GroupInvitation, type GroupLink } from "./directory.js";
 export { Rest } from "./rest.js";
@@ -30,4 +43,22 @@ export { IndexedDbStore } from "./store/indexed_db.js";
 export { MemoryStore, type Store, type StoredValue, type StoreNews } from "./store/store.js";
 export type * as Model from "./schema/model.js";
 export type { PushTarget, PushTargetSpec, RequestFields, RequestName, Responses, ScheduledMessage } from "./wire.js";
-export type { Body, Call, Content, FileInfo, Friend, FriendRequest, Group, JoinRequest, LiveBatch, LiveMessage, Member, Options, Profile, Push, ReportReason, Status, WireMedia } from "./wire.js";
+export type {
+  Body,
+  Call,
+  Content,
+  FileInfo,
+  Friend,
+  FriendRequest,
+  Group,
+  JoinRequest,
+  LiveBatch,
+  LiveMessage,
+  Member,
+  Options,
+  Profile,
+  Push,
+  ReportReason,
+  Status,
+  WireMedia,
+} from "./wire.js";

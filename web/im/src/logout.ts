@@ -13,12 +13,23 @@ const WAIT_MAX_MS = 5_000;
  * Removes the device's push target; false if the server has not confirmed that. It tries `last` before it asks for a
  * token, because applications often end their own session first.
  */
-export function removePushTarget(host: Host, origin: string, tokens: TokenSource, last: Access | undefined): Promise<boolean> {
-  const targets = new PushTargets(new Rest(host, origin, async (fresh) => (fresh || last === undefined ? tokens(fresh) : last)));
+export function removePushTarget(
+  host: Host,
+  origin: string,
+  tokens: TokenSource,
+  last: Access | undefined,
+): Promise<boolean> {
+  const targets = new PushTargets(
+    new Rest(host, origin, async (fresh) => (fresh || last === undefined ? tokens(fresh) : last)),
+  );
   const isGone = (error: unknown): boolean => error instanceof ApiError && error.status === 404;
 
   return new Promise((done) => {
     const cancel = host.after(WAIT_MAX_MS, () => done(false));
-    void targets.unregister().then(() => true, isGone).then(done).finally(cancel);
+    void targets
+      .unregister()
+      .then(() => true, isGone)
+      .then(done)
+      .finally(cancel);
   });
 }

@@ -33,7 +33,17 @@ import { Storage } from "./store/storage.js";
 import type { Store } from "./store/store.js";
 import { Sync } from "./sync.js";
 import { type Access, claimsOf, type TokenSource } from "./tokens.js";
-import { type Body, type Change, type Connected, type Group, type Long, long, type Push, type Status, type Synced } from "./wire.js";
+import {
+  type Body,
+  type Change,
+  type Connected,
+  type Group,
+  type Long,
+  long,
+  type Push,
+  type Status,
+  type Synced,
+} from "./wire.js";
 
 const SYNC_EVERY_MS = 1_000;
 /** As many as an account can be in. */
@@ -109,18 +119,42 @@ export class Model {
       this.pushedOtherwise(frame);
       push?.(frame);
     };
-    this.link = new Link(host, url, this.tokens, { state, connected: (connected) => this.connected(connected), push: pushed }, user);
+    this.link = new Link(
+      host,
+      url,
+      this.tokens,
+      { state, connected: (connected) => this.connected(connected), push: pushed },
+      user,
+    );
 
     const ask = <T>(body: Body): Promise<T> => this.link.ask<T>(body);
     const storage = new Storage(store, () => events.emit("store"));
     const context = contextOf(user, host, this.link, events, storage);
     this.context = context;
 
-    const conversations = new ConversationList(context, (...news) => this.updated(...news), (id) => this.threads.refresh(id));
+    const conversations = new ConversationList(
+      context,
+      (...news) => this.updated(...news),
+      (id) => this.threads.refresh(id),
+    );
     this.conversations = conversations;
-    this.history = new History(context, conversations, (_, messages) => messages.map((message) => this.outbox.settle(message)), () => this.cache.touch());
-    this.outbox = new Outbox(context, conversations, this.link, this.files, (id, message, isDuplicate) => this.sent(id, message, isDuplicate), (row) => this.changes.holdsUp(row));
-    this.changes = new Changes(context, conversations, this.outbox, this.link, this.pacer, (change, outcome) => this.confirm(change, outcome));
+    this.history = new History(
+      context,
+      conversations,
+      (_, messages) => messages.map((message) => this.outbox.settle(message)),
+      () => this.cache.touch(),
+    );
+    this.outbox = new Outbox(
+      context,
+      conversations,
+      this.link,
+      this.files,
+      (id, message, isDuplicate) => this.sent(id, message, isDuplicate),
+      (row) => this.changes.holdsUp(row),
+    );
+    this.changes = new Changes(context, conversations, this.outbox, this.link, this.pacer, (change, outcome) =>
+      this.confirm(change, outcome),
+    );
     this.arrivals = new Arrivals(context, conversations, () => this.cache.touch());
     this.receipts = new Receipts(context, conversations, this.changes, this.pacer);
     this.threads = new Threads(context, conversations, this.history, this.changes, this.receipts);
@@ -129,17 +163,25 @@ export class Model {
     this.roster = new Roster(ask, events);
     this.profiles = new Profiles(host, ask, events, storage);
     this.settings = new Settings(conversations, this.changes);
-    this.typing = new Typing(host, (id) => events.emit("typing", id), (id, typing) => {
-      if (conversations.peek(id).head > 0) this.link.tell({ typing: { conversation: id, typing } });
-    });
-    this.sync = new Sync(context.request, {
-      firstPage: () => conversations.fetchFirstPage(),
-      checked: (isReset) => this.checked(isReset),
-      page: (synced) => this.applyPage(synced),
-      moved: () => this.cache.touch(),
-      reset: () => this.reset(),
-      done: () => this.synced(),
-    }, (work) => this.pacer.run("sync", SYNC_EVERY_MS, work));
+    this.typing = new Typing(
+      host,
+      (id) => events.emit("typing", id),
+      (id, typing) => {
+        if (conversations.peek(id).head > 0) this.link.tell({ typing: { conversation: id, typing } });
+      },
+    );
+    this.sync = new Sync(
+      context.request,
+      {
+        firstPage: () => conversations.fetchFirstPage(),
+        checked: (isReset) => this.checked(isReset),
+        page: (synced) => this.applyPage(synced),
+        moved: () => this.cache.touch(),
+        reset: () => this.reset(),
+        done: () => this.synced(),
+      },
+      (work) => this.pacer.run("sync", SYNC_EVERY_MS, work),
+    );
 
     this.cache = new Cache(storage, this);
     events.on("people", () => this.cache.touch());
@@ -186,7 +228,8 @@ export class Model {
   private queueUnsentRows(): void {
     const { conversations, changes } = this;
     for (const [id, { hasUnsentRead, drafting, read = 0, draft = "" }] of conversations.unsentRows) {
-      const waits = (kind: string): boolean => conversations.get(id).waiting.some((change) => change.kind === kind && !("thread" in change));
+      const waits = (kind: string): boolean =>
+        conversations.get(id).waiting.some((change) => change.kind === kind && !("thread" in change));
       if (hasUnsentRead === true && !waits("read")) changes.note(id, { kind: "read", seq: read, from: read, count: 0 });
       if (drafting === true && !waits("draft")) changes.note(id, { kind: "draft", draft });
     }
@@ -264,7 +307,12 @@ export class Model {
       case "read":
         if (change.thread !== undefined) await this.threads.fetchOne(id, change.thread);
         // After a restore, the server has read less than was asked.
-        if (change.thread !== undefined || change.seq !== conversation.head || conversation.timeOf(change.seq) !== change.asOf) return conversations.refresh(id);
+        if (
+          change.thread !== undefined ||
+          change.seq !== conversation.head ||
+          conversation.timeOf(change.seq) !== change.asOf
+        )
+          return conversations.refresh(id);
     }
 
     if (outcome !== "taken" || change.kind === "mark" || change.kind === "unlist") return conversations.refresh(id);
@@ -278,7 +326,8 @@ export class Model {
   private pushedAboutMessages({ message, messageChanged, hint, receipt, trimmed }: Push): void {
     const { conversations, history } = this;
 
-    if (message !== undefined) this.pushedMessage(message.conversation, readMessage(message.message), message.senderRead);
+    if (message !== undefined)
+      this.pushedMessage(message.conversation, readMessage(message.message), message.senderRead);
     if (messageChanged !== undefined) {
       const id = messageChanged.conversation;
       const changed = readMessage(messageChanged.message);
@@ -299,7 +348,8 @@ export class Model {
       const read = long(receipt.read);
       if (receipt.user === this.context.user) this.ownRead(conversation, read);
       else conversation.cursor(receipt.user, { read, delivered: long(receipt.delivered) });
-      if (receipt.thread !== undefined) conversation.threadCursor(long(receipt.thread), receipt.user, long(receipt.threadRead));
+      if (receipt.thread !== undefined)
+        conversation.threadCursor(long(receipt.thread), receipt.user, long(receipt.threadRead));
       conversations.changed(conversation.id);
     }
     if (trimmed !== undefined) {
@@ -309,17 +359,30 @@ export class Model {
     }
   }
 
-  private pushedOtherwise({ changed, call, typing, presence, profileChanged, membersChanged, groupChanged, live, liveEnded }: Push): void {
+  private pushedOtherwise({
+    changed,
+    call,
+    typing,
+    presence,
+    profileChanged,
+    membersChanged,
+    groupChanged,
+    live,
+    liveEnded,
+  }: Push): void {
     if (changed !== undefined) this.sync.heard(long(changed.userSeq));
     // A change without an entity stands for pushes that were dropped, perhaps of calls.
     if (changed !== undefined && changed.entity === undefined) this.calls.catchUp().catch(ignore);
     if (call !== undefined) this.calls.saw(call);
-    if (typing !== undefined && typing.user !== this.context.user) this.typing.wrote(typing.conversation, typing.user, typing.typing ?? false);
+    if (typing !== undefined && typing.user !== this.context.user)
+      this.typing.wrote(typing.conversation, typing.user, typing.typing ?? false);
     if (presence !== undefined) this.roster.saw(presence.presences ?? []);
     if (profileChanged !== undefined) this.sync.soon();
-    if (membersChanged !== undefined) this.membersChanged(membersChanged.group, membersChanged.joined ?? [], membersChanged.left ?? []);
+    if (membersChanged !== undefined)
+      this.membersChanged(membersChanged.group, membersChanged.joined ?? [], membersChanged.left ?? []);
     if (groupChanged !== undefined) this.regroup(groupChanged.group);
-    if (groupChanged?.part === "GROUP_PART_INFO" || groupChanged?.part === "GROUP_PART_DISMISSED") this.conversations.stale.add(`g:${groupChanged.group}`);
+    if (groupChanged?.part === "GROUP_PART_INFO" || groupChanged?.part === "GROUP_PART_DISMISSED")
+      this.conversations.stale.add(`g:${groupChanged.group}`);
     if (live !== undefined) this.live.saw(live);
     if (liveEnded !== undefined) this.live.ended(liveEnded.room ?? "");
   }
@@ -374,9 +437,14 @@ export class Model {
   }
 
   /** On an older server, a message reads all before it unless it was scheduled. Undefined where that may matter. */
-  private guessSenderRead(conversation: Conversation, { seq, sender, thread }: Message, isFromOutbox: boolean): number | undefined {
+  private guessSenderRead(
+    conversation: Conversation,
+    { seq, sender, thread }: Message,
+    isFromOutbox: boolean,
+  ): number | undefined {
     const isOwn = sender === this.context.user;
-    const hadReadAll = (isOwn ? conversation.confirmed.read : (conversation.cursors.get(sender)?.read ?? -1)) >= seq - 1;
+    const hadReadAll =
+      (isOwn ? conversation.confirmed.read : (conversation.cursors.get(sender)?.read ?? -1)) >= seq - 1;
     return isFromOutbox || (hadReadAll && thread === undefined) ? seq : undefined;
   }
 
@@ -396,9 +464,11 @@ export class Model {
     const conversation = this.conversations.all.get(id);
     for (const user of left) conversation?.forgetMember(user);
     if (conversation !== undefined) conversation.departures += left.length;
-    if (conversation !== undefined && joined.length > 0 && this.conversations.open.has(id)) this.receipts.refetchCursors(conversation);
+    if (conversation !== undefined && joined.length > 0 && this.conversations.open.has(id))
+      this.receipts.refetchCursors(conversation);
     // The count of members changes, and the user may be gone. A meeting or a community has no notice of that.
-    if (conversation !== undefined && (this.conversations.open.has(id) || left.includes(this.context.user))) this.conversations.stale.add(id);
+    if (conversation !== undefined && (this.conversations.open.has(id) || left.includes(this.context.user)))
+      this.conversations.stale.add(id);
     this.regroup(group);
   }
 
@@ -427,7 +497,8 @@ export class Model {
     if (entity === "ENTITY_BLOCK") this.recountMentions(gone !== true);
     if (this.roster.change(change)) return;
 
-    if (entity === "ENTITY_PROFILE" && profile !== undefined) this.profiles.saw({ ...profile, user: profile.user ?? this.context.user });
+    if (entity === "ENTITY_PROFILE" && profile !== undefined)
+      this.profiles.saw({ ...profile, user: profile.user ?? this.context.user });
     if (entity === "ENTITY_HIDDEN_MESSAGE") this.conversations.hide(id, long(seq));
     if (entity === "ENTITY_SCHEDULED") this.scheduled.fetch().catch(ignore);
     if (entity === "ENTITY_CONVERSATION" && conversation !== undefined) this.conversations.update(conversation);
@@ -443,7 +514,8 @@ export class Model {
   /** The mentions by a blocked user do not count. */
   private recountMentions(isBlocked: boolean): void {
     for (const { id, group, head, confirmed } of this.conversations.all.values()) {
-      if (group !== undefined && confirmed.read < head && confirmed.mentioned === isBlocked) this.conversations.stale.add(id);
+      if (group !== undefined && confirmed.read < head && confirmed.mentioned === isBlocked)
+        this.conversations.stale.add(id);
     }
   }
 

@@ -141,15 +141,21 @@ function nameOf(key: string): string {
 }
 
 function stemOf(key: string): string {
-  return key.replace(/[^\w.@+=~-]/gu, (character) => STAND_INS[RESERVED.indexOf(character)] ?? encodeURIComponent(character)).toLowerCase();
+  return key
+    .replace(/[^\w.@+=~-]/gu, (character) => STAND_INS[RESERVED.indexOf(character)] ?? encodeURIComponent(character))
+    .toLowerCase();
 }
 
 function keyOf(name: string): string {
   const [, stem = "", hex = "0"] = /^(.*)\.(\w+)\.\w+$/.exec(name) ?? [];
   const capitals = BigInt(`0x${hex}`);
 
-  const lower = decodeURIComponent([...stem].map((character) => RESERVED[STAND_INS.indexOf(character)] ?? character).join(""));
-  return [...lower].map((character, index) => ((capitals >> BigInt(index)) & 1n ? character.toUpperCase() : character)).join("");
+  const lower = decodeURIComponent(
+    [...stem].map((character) => RESERVED[STAND_INS.indexOf(character)] ?? character).join(""),
+  );
+  return [...lower]
+    .map((character, index) => ((capitals >> BigInt(index)) & 1n ? character.toUpperCase() : character))
+    .join("");
 }
 
 async function writeDurably(path: string, value: StoredValue): Promise<void> {

@@ -48,7 +48,8 @@ export class PersonalData {
 
   /** The newest export, until its time is over. Ask every few seconds while it is `preparing`. */
   export(): Promise<DataExport | undefined> {
-    const none = (error: unknown): Promise<never> | undefined => (hasStatus(error, 404) ? undefined : Promise.reject(error));
+    const none = (error: unknown): Promise<never> | undefined =>
+      hasStatus(error, 404) ? undefined : Promise.reject(error);
     return this.rest.ask<WireExport>("GET", `${this.path}/export`).then((wire) => this.read(wire), none);
   }
 
@@ -59,11 +60,13 @@ export class PersonalData {
   async eraseAccount(): Promise<void> {
     // A server of 0.3.0 would only delete. It lacks this route, which a later one refuses to users.
     await this.rest.ask("GET", "/erasures").catch((error: unknown) => {
-      if (!hasStatus(error, 403)) throw hasStatus(error, 404) ? cannotErase("The server cannot erase accounts yet.") : error;
+      if (!hasStatus(error, 403))
+        throw hasStatus(error, 404) ? cannotErase("The server cannot erase accounts yet.") : error;
     });
 
     const { erasure } = await this.rest.ask<{ erasure?: object }>("DELETE", `${this.path}?erase=true`);
-    if (erasure === undefined) throw cannotErase("The account is deleted, but an older node has not erased its messages.");
+    if (erasure === undefined)
+      throw cannotErase("The account is deleted, but an older node has not erased its messages.");
   }
 
   private read({ state, requestedAt: at, url = "", bytes, expiresAt, error = "" }: WireExport): DataExport {

@@ -51,7 +51,8 @@ export class RateLimits {
 
   /** Milliseconds until a request may go. One in the background leaves half the burst to the user's own. */
   wait(body: Body, isBackground: boolean, now: number): number {
-    const wait = (bucket: TokenBucket | undefined): number => bucket?.wait(now, isBackground ? Math.floor(bucket.burst / 2) : 0) ?? 0;
+    const wait = (bucket: TokenBucket | undefined): number =>
+      bucket?.wait(now, isBackground ? Math.floor(bucket.burst / 2) : 0) ?? 0;
     return Math.max(wait(this.frames), wait(this.bucketOf(body)));
   }
 

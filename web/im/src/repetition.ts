@@ -6,11 +6,13 @@ import type { Body } from "./wire.js";
 export const LEVEL_KEYS = 5;
 
 /** Queries, cursors and messages: a repetition changes nothing, and gets a true answer. */
-const SAFE = /^(\w+(Get|List)|pull|sync|search|ping|send|read|delivered\w*|presence\w+|liveJoin|liveLeave|liveEnvelopeClaim)$/;
+const SAFE =
+  /^(\w+(Get|List)|pull|sync|search|ping|send|read|delivered\w*|presence\w+|liveJoin|liveLeave|liveEnvelopeClaim)$/;
 /** These have a key of their own, which every server heeds. */
 const OWN_KEY = /^(groupCreate|groupCount)$/;
 /** These set a state. A repetition does no harm, but its refusal says nothing of the first attempt. */
-const SETTING = /^(edit|withdraw|react|pinMessage|hideMessages|threadFollow|schedule|scheduledCancel|block|follow|(conversation|profile|\w+Rules)Set|\w+Update)$/;
+const SETTING =
+  /^(edit|withdraw|react|pinMessage|hideMessages|threadFollow|schedule|scheduledCancel|block|follow|(conversation|profile|\w+Rules)Set|\w+Update)$/;
 
 /** The request with a key, if the server at this level makes use of one. */
 export function withKey(body: Body, level: number, newKey: () => string): Body {

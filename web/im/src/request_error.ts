@@ -29,7 +29,12 @@ export function tooMuch(): RequestError {
 }
 
 export function outcomeUnknown(): RequestError {
-  return new RequestError(0, "OutcomeUnknown", "A response was lost, so the request may or may not have taken effect.", true);
+  return new RequestError(
+    0,
+    "OutcomeUnknown",
+    "A response was lost, so the request may or may not have taken effect.",
+    true,
+  );
 }
 
 /** Whether a request failed with the error of this name. */

@@ -17,7 +17,8 @@ export class Rest {
 
   /** Sends a request to a path below `/v1`. Rejects with an `ApiError`. */
   async ask<T>(method: string, path: string, body?: object): Promise<T> {
-    const send = async (fresh: boolean): Promise<T> => ask<T>(this.host, method, `${this.origin}/v1${path}`, body, (await this.login(fresh)).token);
+    const send = async (fresh: boolean): Promise<T> =>
+      ask<T>(this.host, method, `${this.origin}/v1${path}`, body, (await this.login(fresh)).token);
     try {
       return await send(false);
     } catch (error) {

@@ -12,7 +12,13 @@ export interface Found {
 }
 
 /** The stored and the loaded messages that contain all of the words, the newest first. */
-export async function searchLocally(archive: Archive, loaded: Conversation[], words: string, id: string | undefined, now: number): Promise<Found[]> {
+export async function searchLocally(
+  archive: Archive,
+  loaded: Conversation[],
+  words: string,
+  id: string | undefined,
+  now: number,
+): Promise<Found[]> {
   const terms = termsOf(words);
   if (terms.length === 0) return [];
 
@@ -25,17 +31,23 @@ export async function searchLocally(archive: Archive, loaded: Conversation[], wo
     return shown.filter(matches).map((changed) => ({ conversation, message: changed }));
   };
 
-  const found = new Map((await archive.find(id, matches)).flatMap(withChanges).map((one) => [`${one.conversation}/${one.message.seq}`, one]));
+  const found = new Map(
+    (await archive.find(id, matches))
+      .flatMap(withChanges)
+      .map((one) => [`${one.conversation}/${one.message.seq}`, one]),
+  );
   for (const { id: conversation, log } of loaded) {
     if (id !== undefined && id !== conversation) continue;
-    for (const message of log?.messages.filter(matches) ?? []) found.set(`${conversation}/${message.seq}`, { conversation, message });
+    for (const message of log?.messages.filter(matches) ?? [])
+      found.set(`${conversation}/${message.seq}`, { conversation, message });
   }
   return [...found.values()].sort((a, b) => b.message.at - a.message.at || b.message.seq - a.message.seq);
 }
 
 /** What the server searches of a message. */
 function textOf({ content }: Message): string {
-  if (content?.merged !== undefined) return [content.merged.title, ...(content.merged.items ?? []).map(({ text }) => text)].join("\n");
+  if (content?.merged !== undefined)
+    return [content.merged.title, ...(content.merged.items ?? []).map(({ text }) => text)].join("\n");
   if (content?.tip?.kind === "renamed") return content.tip.value ?? "";
 
   const media = content?.file ?? content?.image ?? content?.video ?? content?.voice;

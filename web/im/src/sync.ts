@@ -107,7 +107,8 @@ export class Sync {
     for (let more = true; more; ) {
       const { position } = this;
       const firstPage = position === undefined ? this.to.firstPage().catch(() => {}) : undefined;
-      const from = position === undefined ? { fromNow: true } : { userSeq: String(position.userSeq), heads: position.heads };
+      const from =
+        position === undefined ? { fromNow: true } : { userSeq: String(position.userSeq), heads: position.heads };
       const synced = await this.request("sync", { ...from, limit: PAGE, peers: true });
       this.isChecked = true;
       // Without a position, every response is a reset.

@@ -4,11 +4,36 @@ import type { ClientFrame, Responses, ServerFrame } from "./schema/im.js";
 import type { Image, Video, Voice } from "./schema/model.js";
 
 export type { FileInfo, FileList } from "./schema/files.js";
-export type { ChatCall as Call, Closing, Connected, Error as WireError, Limits, Responses, ServerFrame } from "./schema/im.js";
 export type {
-  Change, Content, Conversation as WireConversation, File as WireFile, Friend, FriendRequestInfo as FriendRequest, Group,
-  GroupKind, LiveBatch, LiveMessage, Member, Message as WireMessage, Messages, Options, Presence as WirePresence, Profile,
-  ScheduledMessage, Status, Synced, Thread as WireThread,
+  ChatCall as Call,
+  Closing,
+  Connected,
+  Error as WireError,
+  Limits,
+  Responses,
+  ServerFrame,
+} from "./schema/im.js";
+export type {
+  Change,
+  Content,
+  Conversation as WireConversation,
+  File as WireFile,
+  Friend,
+  FriendRequestInfo as FriendRequest,
+  Group,
+  GroupKind,
+  LiveBatch,
+  LiveMessage,
+  Member,
+  Message as WireMessage,
+  Messages,
+  Options,
+  Presence as WirePresence,
+  Profile,
+  ScheduledMessage,
+  Status,
+  Synced,
+  Thread as WireThread,
 } from "./schema/model.js";
 export type { PushTarget, PushTargetSpec } from "./schema/push.js";
 
@@ -25,7 +50,8 @@ export interface JoinRequest {
 }
 
 /** Why a message is reported. */
-export type ReportReason = "REPORT_REASON_SPAM" | "REPORT_REASON_ABUSE" | "REPORT_REASON_ILLEGAL" | "REPORT_REASON_OTHER";
+export type ReportReason =
+  "REPORT_REASON_SPAM" | "REPORT_REASON_ABUSE" | "REPORT_REASON_ILLEGAL" | "REPORT_REASON_OTHER";
 
 /** A server push. */
 export type Push = ServerFrame;

@@ -58,6 +58,10 @@ test("a client that does not listen to calls asks nothing", async () => {
 
 test("a forged message of a call is no call", () => {
   const summary = (json: string) => callSummary({ custom: { kind: "stoa.call", data: btoa(json) } });
-  assert.deepEqual(summary('{"video":true,"outcome":"ended","durationMs":900}'), { video: true, outcome: "ended", durationMs: 900 });
+  assert.deepEqual(summary('{"video":true,"outcome":"ended","durationMs":900}'), {
+    video: true,
+    outcome: "ended",
+    durationMs: 900,
+  });
   for (const json of ["", "null", "{"]) assert.equal(summary(json), undefined);
 });

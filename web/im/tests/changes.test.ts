@@ -37,7 +37,13 @@ test("changes made offline show at once and after a restart, and then reach the 
   };
   const expected = [["Message withdrawn", "typo", "yes?"], { "+1": 1 }, true, true, 0, "half a"];
   const { settings, scheduled } = first;
-  const made = [first.recall(CHAT, 1), first.edit(CHAT, 2, text("typo")), first.react(CHAT, "3", "+1"), settings.pin(CHAT, true), settings.mute(CHAT, true)];
+  const made = [
+    first.recall(CHAT, 1),
+    first.edit(CHAT, 2, text("typo")),
+    first.react(CHAT, "3", "+1"),
+    settings.pin(CHAT, true),
+    settings.mute(CHAT, true),
+  ];
   for (const change of [...made, scheduled.add(CHAT, 9_000_000, text("later"))]) change.catch(ignore);
   first.read(CHAT);
   settings.draft(CHAT, "half a");
@@ -71,7 +77,10 @@ test("a refused change is rolled back, and its refusal goes to who awaits it or 
   await first.close();
   await server.heal();
   const second = await entered(server, store);
-  assert.deepEqual([shown(second), second.changes.list(CHAT).map(({ failureName }) => failureName)], [["old"], ["TooLate"]]);
+  assert.deepEqual(
+    [shown(second), second.changes.list(CHAT).map(({ failureName }) => failureName)],
+    [["old"], ["TooLate"]],
+  );
 });
 
 test("edits that the server keeps deferring hold up neither a recall nor other changes, and go out later", async () => {
@@ -82,12 +91,21 @@ test("edits that the server keeps deferring hold up neither a recall nor other c
   const made = [client.edit(CHAT, 1, text("a")), client.edit(CHAT, 2, text("b")), client.edit(CHAT, 2, text("c"))];
   made.push(client.recall(CHAT, 1), client.settings.mute(CHAT, true));
   await server.run(15_000);
-  assert.deepEqual([server.got("withdraw").length, server.got("conversationSet").length, client.changes.list().length], [1, 1, 2]);
+  assert.deepEqual(
+    [server.got("withdraw").length, server.got("conversationSet").length, client.changes.list().length],
+    [1, 1, 2],
+  );
 
   server.responses.delete("edit");
   server.heard.length = 0;
   await server.run(15_000);
-  assert.deepEqual([server.got("edit").map(({ content }) => content.text.text), shown(client)], [["b", "c"], ["Message withdrawn", "c"]]);
+  assert.deepEqual(
+    [server.got("edit").map(({ content }) => content.text.text), shown(client)],
+    [
+      ["b", "c"],
+      ["Message withdrawn", "c"],
+    ],
+  );
   await Promise.all(made);
 });
 
@@ -109,7 +127,10 @@ test("what waits can be taken back, and what the server may have says so", async
   assert.deepEqual([shown(client), client.unread(), client.scheduled.messages], [["hello"], 1, []]);
 
   await server.heal(client);
-  assert.deepEqual(["send", "withdraw", "read", "schedule"].map((name) => server.got(name).length), [1, 0, 0, 0]);
+  assert.deepEqual(
+    ["send", "withdraw", "read", "schedule"].map((name) => server.got(name).length),
+    [1, 0, 0, 0],
+  );
 });
 
 test("a change keeps its key and the time of its message over a cut, and does not show on the message that has its number after a restore", async () => {
@@ -142,7 +163,10 @@ test("after a restore of a server that cannot check the time, a change of a mess
   server.wasRestored = true;
   await server.heal(client);
   await refusal;
-  assert.deepEqual([server.got("withdraw"), server.got("read"), client.unread(), client.conversation(CHAT).pinned], [[], [], 1, true]);
+  assert.deepEqual(
+    [server.got("withdraw"), server.got("read"), client.unread(), client.conversation(CHAT).pinned],
+    [[], [], 1, true],
+  );
 });
 
 test("a conversation that was hidden offline stays listed if something has come meanwhile", async () => {
@@ -190,7 +214,10 @@ test("hiding and unfollowing keep their place among the waiting messages, also a
   await first.close();
 
   await server.heal(await entered(server, store));
-  assert.deepEqual(writesOf(server).filter((one) => one !== "bye"), ["one", "I am out", "threadFollow", "conversationHide", "back"]);
+  assert.deepEqual(
+    writesOf(server).filter((one) => one !== "bye"),
+    ["one", "I am out", "threadFollow", "conversationHide", "back"],
+  );
 });
 
 test("a hiding behind own messages does not hide another's message before them", async () => {
@@ -210,10 +237,18 @@ test("a message that is stuck holds up a hiding and its pin, but no recall, mute
   server.responses.set("send", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
   const client = await entered(server);
   const { cmid } = await client.queue(CHAT, text("stuck"));
-  const made = [client.settings.hide(CHAT), client.settings.pin(CHAT, true), client.recall(CHAT, 1), client.settings.mute(CHAT, true)];
+  const made = [
+    client.settings.hide(CHAT),
+    client.settings.pin(CHAT, true),
+    client.recall(CHAT, 1),
+    client.settings.mute(CHAT, true),
+  ];
   client.read(CHAT);
   await server.run();
-  assert.deepEqual(client.changes.list().map(({ kind }) => kind), ["unlist", "settings"]);
+  assert.deepEqual(
+    client.changes.list().map(({ kind }) => kind),
+    ["unlist", "settings"],
+  );
 
   server.heard.length = 0;
   client.discard(CHAT, cmid);
@@ -255,7 +290,10 @@ test("the outcome of an untried change is unknown at the end only if a store kee
     const server = serverWith("one");
     const client = await entered(server, store);
     server.cut();
-    const refusal = assert.rejects(client.recall(CHAT, 1), { errorName: "Ended", isOutcomeUnknown: store !== undefined });
+    const refusal = assert.rejects(client.recall(CHAT, 1), {
+      errorName: "Ended",
+      isOutcomeUnknown: store !== undefined,
+    });
     await client.close();
     await refusal;
 
@@ -275,7 +313,11 @@ test("a waiting file is uploaded again only if the server has lost it", async ()
         files.add(`f${uploads}`);
       }
       const id = method === "POST" ? `f${uploads}` : (url.split("/").at(-1) ?? "");
-      return { status: files.has(id) ? 200 : 404, header: (name: string) => (name === "location" ? id : "5"), text: JSON.stringify({ content: { file: { file: { id } } } }) };
+      return {
+        status: files.has(id) ? 200 : 404,
+        header: (name: string) => (name === "location" ? id : "5"),
+        text: JSON.stringify({ content: { file: { file: { id } } } }),
+      };
     };
     Object.assign(server.host, { transport });
     server.responses.set("send", undefined);
@@ -289,7 +331,10 @@ test("a waiting file is uploaded again only if the server has lost it", async ()
     files.clear();
     if (store !== undefined) await client.close();
     await server.heal(store === undefined ? client : await entered(server, store));
-    assert.deepEqual(server.got("send").map(({ content }) => content.file.file.id), ["f1", "f1", "f2"]);
+    assert.deepEqual(
+      server.got("send").map(({ content }) => content.file.file.id),
+      ["f1", "f1", "f2"],
+    );
   }
 });
 
@@ -320,8 +365,14 @@ test("tabs show each other's changes, take them back, and send each once and in 
   await server.run();
 
   await server.heal(...tabs);
-  assert.deepEqual(server.got("edit").map(({ content }) => content.text.text), ["one", "two"]);
-  assert.deepEqual([server.got("send"), tabs.map(shown), await stores.values.list("outbox/")], [[], [["two"], ["two"]], []]);
+  assert.deepEqual(
+    server.got("edit").map(({ content }) => content.text.text),
+    ["one", "two"],
+  );
+  assert.deepEqual(
+    [server.got("send"), tabs.map(shown), await stores.values.list("outbox/")],
+    [[], [["two"], ["two"]], []],
+  );
 });
 
 test("of two tabs, one uploads a queued file", async () => {
@@ -329,7 +380,11 @@ test("of two tabs, one uploads a queued file", async () => {
   const methods: string[] = [];
   const transport = async ({ method }: HttpRequest) => {
     methods.push(method);
-    return { status: 200, header: (name: string) => (name === "location" ? "/f1" : "5"), text: '{"content":{"file":{"file":{"id":"f1"}}}}' };
+    return {
+      status: 200,
+      header: (name: string) => (name === "location" ? "/f1" : "5"),
+      text: '{"content":{"file":{"file":{"id":"f1"}}}}',
+    };
   };
   Object.assign(server.host, { transport });
   const stores = new TabStores();
@@ -344,14 +399,47 @@ test("of two tabs, one uploads a queued file", async () => {
 
 test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the options of removed messages", async () => {
   const server = serverWith("one", "two");
-  const gone = { seq: 2, at: 5, sender: "bob", cmid: "", gone: "GONE_HOW_RECALLED", options: { data: "door code" }, revision: 1, reactions: {}, ownReactions: [] };
-  const row = { head: 2, first: 1, read: 2, hasUnsentRead: true, draft: "half a", drafting: true, listed: true, pinned: true, title: "Bob", last: gone };
+  const gone = {
+    seq: 2,
+    at: 5,
+    sender: "bob",
+    cmid: "",
+    gone: "GONE_HOW_RECALLED",
+    options: { data: "door code" },
+    revision: 1,
+    reactions: {},
+    ownReactions: [],
+  };
+  const row = {
+    head: 2,
+    first: 1,
+    read: 2,
+    hasUnsentRead: true,
+    draft: "half a",
+    drafting: true,
+    listed: true,
+    pinned: true,
+    title: "Bob",
+    last: gone,
+  };
   const rows = {
-    "cache/account": { format: 1, position: { userSeq: 1, heads: "h" }, roster: { friends: [], incoming: [], outgoing: [], blocked: [] }, scheduled: [] },
-    "cache/conversations/0": [[CHAT, row], ["c:ada:cy", { head: 0, listed: true, draft: "hello" }]],
+    "cache/account": {
+      format: 1,
+      position: { userSeq: 1, heads: "h" },
+      roster: { friends: [], incoming: [], outgoing: [], blocked: [] },
+      scheduled: [],
+    },
+    "cache/conversations/0": [
+      [CHAT, row],
+      ["c:ada:cy", { head: 0, listed: true, draft: "hello" }],
+    ],
     [`cache/history/coverage/${CHAT}`]: { ranges: [{ low: 2, high: 2 }], revision: 1 },
     [`cache/history/messages/${CHAT}/0`]: [gone],
-    "outbox/messages/a2V5": { conversation: CHAT, order: server.host.now(), outgoing: { cmid: "a2V5", content: text("unsent"), options: {}, at: 6 } },
+    "outbox/messages/a2V5": {
+      conversation: CHAT,
+      order: server.host.now(),
+      outgoing: { cmid: "a2V5", content: text("unsent"), options: {}, at: 6 },
+    },
   };
   const store = new MemoryStore();
   await store.commit(new Map(Object.entries(rows).map(([key, value]) => [key, JSON.stringify(value)])));
@@ -365,5 +453,8 @@ test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the
   assert.equal(outgoing[0]?.isTried, true, "that version did not note its attempts");
 
   await server.heal(client);
-  assert.deepEqual([server.got("read")[0]?.seq, server.got("conversationSet")[0]?.draft, server.got("send").length], ["2", "half a", 1]);
+  assert.deepEqual(
+    [server.got("read")[0]?.seq, server.got("conversationSet")[0]?.draft, server.got("send").length],
+    ["2", "half a", 1],
+  );
 });

@@ -7,7 +7,13 @@ import { PersonalData } from "../src/personal_data";
 import { Rest } from "../src/rest";
 
 const ORIGIN = "http://x/stoa";
-const READY = { state: "ready", requestedAt: "5", url: "/stoa/v1/files/1/export.zip?sig=s", bytes: "70", expiresAt: "9" };
+const READY = {
+  state: "ready",
+  requestedAt: "5",
+  url: "/stoa/v1/files/1/export.zip?sig=s",
+  bytes: "70",
+  expiresAt: "9",
+};
 
 /** Ada's data on a server that gives these answers in turn, and what it was asked. */
 function answering(...answers: [status: number, body: object][]): { data: PersonalData; asked: string[] } {
@@ -26,7 +32,13 @@ test("an export is absent, then preparing, and then has a whole link", async () 
 
   assert.equal(await data.export(), undefined);
   assert.deepEqual(await data.startExport(), { state: "preparing", requestedAt: 5 });
-  assert.deepEqual(await data.export(), { state: "ready", requestedAt: 5, url: `${ORIGIN}/v1/files/1/export.zip?sig=s`, bytes: 70, expiresAt: 9 });
+  assert.deepEqual(await data.export(), {
+    state: "ready",
+    requestedAt: 5,
+    url: `${ORIGIN}/v1/files/1/export.zip?sig=s`,
+    bytes: 70,
+    expiresAt: 9,
+  });
 });
 
 test("a second export within a day is the first one, and any other limit stays an error", async () => {

@@ -17,7 +17,10 @@ async function entered(server: Server, options = {}): Promise<Client> {
   return client;
 }
 
-for (const [age, connected, state] of [["a new", { featureLevel: 5 }, { noUnread: true }], ["an older", {}, {}]] as const) {
+for (const [age, connected, state] of [
+  ["a new", { featureLevel: 5 }, { noUnread: true }],
+  ["an older", {}, {}],
+] as const) {
   test(`nothing is unread in a meeting of ${age} server, but a mention shows`, async () => {
     const server = new Server(GROUP);
     Object.assign(server, { connected, state });
@@ -160,11 +163,14 @@ test("each new message of others is announced once: unread ones, replies, and th
   server.say("read too");
   server.say("waiting");
   server.state = { read: 3, unread: 1, threadUnread: 1 };
-  server.responses.set("threadList", { threads: { threads: [{ conversation: CHAT, root: "1", unread: 1, following: true }] } });
+  server.responses.set("threadList", {
+    threads: { threads: [{ conversation: CHAT, root: "1", unread: 1, following: true }] },
+  });
 
   const store = new MemoryStore();
   const heard: string[] = [];
-  const listen = (client: Client): unknown => client.on("message", (id, message) => heard.push(words(message)) && client.read(id));
+  const listen = (client: Client): unknown =>
+    client.on("message", (id, message) => heard.push(words(message)) && client.read(id));
   const first = await server.open({ store }, listen);
   server.say("pushed");
   await first.queue(CHAT, text("own"));
@@ -183,7 +189,10 @@ test("each new message of others is announced once: unread ones, replies, and th
 });
 
 test("a conversation that appears while the client is closed is announced though it was read, without its older messages", async () => {
-  for (const [id, expected] of [[CHAT, ["before joining", "order", "reply"]], [GROUP, ["order", "reply"]]] as const) {
+  for (const [id, expected] of [
+    [CHAT, ["before joining", "order", "reply"]],
+    [GROUP, ["order", "reply"]],
+  ] as const) {
     const server = new Server(id);
     server.say("before the first run");
     server.state = undefined;
@@ -194,7 +203,9 @@ test("a conversation that appears while the client is closed is announced though
     await (await server.open({ store }, listen)).close();
 
     server.say("before joining");
-    server.responses.set("groupGet", { group: { id: "team", member: { user: "ada", joinedAt: server.say("order").at } } });
+    server.responses.set("groupGet", {
+      group: { id: "team", member: { user: "ada", joinedAt: server.say("order").at } },
+    });
     server.responses.set("threadGet", { thread: { root: "3", read: "4" } });
     server.say("reply", { options: { thread: "3" } });
     server.state = { read: 4 };

@@ -37,7 +37,13 @@ export class Server {
 
   /** A client that is started, and has had time to catch up. */
   async open(options: Partial<ClientOptions> = {}, prepare = (_: Client): unknown => undefined): Promise<Client> {
-    const client = new Client({ host: this.host, url: "ws://x", user: "ada", tokens: async () => ({ token: "t", device: "d" }), ...options });
+    const client = new Client({
+      host: this.host,
+      url: "ws://x",
+      user: "ada",
+      tokens: async () => ({ token: "t", device: "d" }),
+      ...options,
+    });
     prepare(client);
     client.start();
     await this.run();
@@ -46,7 +52,13 @@ export class Server {
 
   /** Stores a message, and pushes it. */
   say(words: string, fields: Partial<WireMessage> = {}, senderRead?: string): WireMessage {
-    const message = { seq: this.messages.length + 1, at: this.host.now() + this.messages.length, sender: "bob", content: text(words), ...fields };
+    const message = {
+      seq: this.messages.length + 1,
+      at: this.host.now() + this.messages.length,
+      sender: "bob",
+      content: text(words),
+      ...fields,
+    };
     this.messages.push(message);
     this.push({ message: { conversation: this.id, message, senderRead } });
     return message;
@@ -102,15 +114,28 @@ export class Server {
   private respond(frame: Frame): Body {
     const { connect, sync, pull, send, edit, withdraw, react, read, conversationSet } = frame;
     const last = this.messages.at(-1);
-    const conversation = this.state && { id: this.id, head: this.messages.length, at: last?.at, revision: this.revision, listed: true, last, ...this.state };
+    const conversation = this.state && {
+      id: this.id,
+      head: this.messages.length,
+      at: last?.at,
+      revision: this.revision,
+      listed: true,
+      last,
+      ...this.state,
+    };
 
     if (connect) return { connected: { session: "s", user: "ada", ...this.connected } };
     if (sync) return this.sync(sync.fromNow === true, conversation);
     if (pull) return this.pull(pull);
-    if (send) return { sent: this.say("", { sender: "ada", cmid: send.cmid, content: send.content, options: send.options }, send.seen) };
+    if (send)
+      return {
+        sent: this.say("", { sender: "ada", cmid: send.cmid, content: send.content, options: send.options }, send.seen),
+      };
     if (frame.conversationList) return { conversations: { conversations: conversation ? [conversation] : [] } };
-    if (frame.conversationGet) return conversation ? { conversation } : { error: { code: 3025, name: "ConversationNotFound" } };
-    if (frame.revisionsGet) return { revisions: { messages: this.messages.filter(({ revision }) => revision), revision: this.revision } };
+    if (frame.conversationGet)
+      return conversation ? { conversation } : { error: { code: 3025, name: "ConversationNotFound" } };
+    if (frame.revisionsGet)
+      return { revisions: { messages: this.messages.filter(({ revision }) => revision), revision: this.revision } };
 
     if (edit) this.revise(edit.seq, { content: edit.content, edits: 1 });
     if (withdraw) this.revise(withdraw.seq, { content: undefined, gone: { how: withdraw.how } });
@@ -123,15 +148,27 @@ export class Server {
   private sync(isFirst: boolean, conversation: WireConversation | undefined): Body {
     const reset = isFirst || this.wasRestored;
     this.wasRestored = false;
-    const changes = reset ? [] : [{ entity: "ENTITY_CONVERSATION", id: this.id, conversation, gone: conversation === undefined }];
+    const changes = reset
+      ? []
+      : [{ entity: "ENTITY_CONVERSATION", id: this.id, conversation, gone: conversation === undefined }];
     return { synced: { reset, heads: "h", changes } };
   }
 
   private pull({ from, down, limit, thread }: Frame): Body {
     const start = Number(from) || this.messages.length;
-    const wanted = this.messages.filter(({ seq, options }) => (down ? Number(seq) <= start : Number(seq) >= start) && (!thread || options?.thread === thread));
+    const wanted = this.messages.filter(
+      ({ seq, options }) =>
+        (down ? Number(seq) <= start : Number(seq) >= start) && (!thread || options?.thread === thread),
+    );
     if (down) wanted.reverse();
-    return { messages: { messages: wanted.slice(0, limit), next: wanted[limit]?.seq, head: this.messages.length, revision: this.revision } };
+    return {
+      messages: {
+        messages: wanted.slice(0, limit),
+        next: wanted[limit]?.seq,
+        head: this.messages.length,
+        revision: this.revision,
+      },
+    };
   }
 
   private revise(seq: string, fields: Partial<WireMessage>): void {
@@ -169,10 +206,14 @@ export class TabStores {
         listeners.set(store, listener);
         return () => listeners.delete(store);
       },
-      takeTurn: (name) => new Promise((granted) => {
-        const before = this.locks.get(name) ?? Promise.resolve();
-        this.locks.set(name, before.then(() => new Promise<void>((release) => granted(release))));
-      }),
+      takeTurn: (name) =>
+        new Promise((granted) => {
+          const before = this.locks.get(name) ?? Promise.resolve();
+          this.locks.set(
+            name,
+            before.then(() => new Promise<void>((release) => granted(release))),
+          );
+        }),
     };
     return store;
   }

@@ -22,14 +22,22 @@ function recordRequests(host: Host, status: number, body = "{}"): string[] {
   return requests;
 }
 
-for (const [how, token] of [["its claims", tokenOf({ sub: "bob" })], ["the server", "opaque"]] as const) {
+for (const [how, token] of [
+  ["its claims", tokenOf({ sub: "bob" })],
+  ["the server", "opaque"],
+] as const) {
   test(`a client ends when ${how} say that a token is another user's, and keeps its outbox`, async () => {
     const server = new Server();
     server.connected = { user: "bob" };
     const store = new MemoryStore();
-    const client = await server.open({ store, tokens: async () => ({ token, device: "d" }) }, (one) => one.queue(CHAT, text("Ada's words")));
+    const client = await server.open({ store, tokens: async () => ({ token, device: "d" }) }, (one) =>
+      one.queue(CHAT, text("Ada's words")),
+    );
 
-    assert.deepEqual([client.state.kind, failureOf(client)?.name, server.got("send"), server.got("sync")], ["ended", "WrongUser", [], []]);
+    assert.deepEqual(
+      [client.state.kind, failureOf(client)?.name, server.got("send"), server.got("sync")],
+      ["ended", "WrongUser", [], []],
+    );
     assert.equal((await store.list("outbox/")).length, 1);
   });
 }
@@ -46,17 +54,33 @@ test("no REST request is made with another user's token", async () => {
 });
 
 test("a token's user is read as the server reads it", () => {
-  const claims = [{ sub: 42 }, { sub: 0, jti: "x" }, { sub: "", jti: "bob" }, { sub: "ada", jti: "x" }, { identity: "bob" }];
-  assert.deepEqual(claims.map((one) => claimsOf(tokenOf(one)).user), ["42", "0", "bob", "ada", undefined]);
+  const claims = [
+    { sub: 42 },
+    { sub: 0, jti: "x" },
+    { sub: "", jti: "bob" },
+    { sub: "ada", jti: "x" },
+    { identity: "bob" },
+  ];
+  assert.deepEqual(
+    claims.map((one) => claimsOf(tokenOf(one)).user),
+    ["42", "0", "bob", "ada", undefined],
+  );
 });
 
 test("the state says why there is no connection", async () => {
   const server = new Server();
-  assert.equal(failureOf(await server.open({ tokens: () => Promise.reject(new Error("no cookie")) }))?.message, "no cookie");
+  assert.equal(
+    failureOf(await server.open({ tokens: () => Promise.reject(new Error("no cookie")) }))?.message,
+    "no cookie",
+  );
 
   server.responses.set("connect", undefined);
   const client = await server.open();
-  for (const [code, name, kind] of [[4401, "TokenForged", "connecting"], [1006, "Unreachable", "connecting"], [4403, "AccountNotFound", "ended"]] as const) {
+  for (const [code, name, kind] of [
+    [4401, "TokenForged", "connecting"],
+    [1006, "Unreachable", "connecting"],
+    [4403, "AccountNotFound", "ended"],
+  ] as const) {
     client.hurry();
     await server.host.pass(0);
     if (code > 4000) server.host.socketNow.tell({ closing: { code, reason: { name } } });
@@ -65,7 +89,11 @@ test("the state says why there is no connection", async () => {
   }
 });
 
-for (const [clock, aheadMs, lifeMs] of [["right", 0, 30 * DAY_MS], ["a day ahead", DAY_MS, 900_000], ["a day behind", -DAY_MS, 900_000]] as const) {
+for (const [clock, aheadMs, lifeMs] of [
+  ["right", 0, 30 * DAY_MS],
+  ["a day ahead", DAY_MS, 900_000],
+  ["a day behind", -DAY_MS, 900_000],
+] as const) {
   test(`a token of ${lifeMs} ms is renewed a minute before its end, on a clock that is ${clock}`, async () => {
     const server = new Server();
     const { host } = server;
@@ -94,7 +122,11 @@ for (const [clock, aheadMs, lifeMs] of [["right", 0, 30 * DAY_MS], ["a day ahead
 
 test("a clock that is far ahead does not have a login refreshed for every request", async () => {
   const { host } = new Server();
-  const requests = recordRequests(host, 200, JSON.stringify({ accessToken: tokenOf({ iat: 10 }), accessExpiresAt: 910 }));
+  const requests = recordRequests(
+    host,
+    200,
+    JSON.stringify({ accessToken: tokenOf({ iat: 10 }), accessExpiresAt: 910 }),
+  );
   let login: LogIn | undefined = { user: "ada", device: "d", accessToken: "a", accessExpiresAt: 0, refreshToken: "r" };
   const tokens = tokensOf(host, "", { get: () => login, set: (next) => (login = next) });
 
@@ -102,14 +134,28 @@ test("a clock that is far ahead does not have a login refreshed for every reques
   assert.equal(requests.length, 1);
 });
 
-for (const [age, connected, leaves, outcome] of [["a new", { featureLevel: 5 }, 2, "done"], ["an older", {}, 1, "OutcomeUnknown"]] as const) {
+for (const [age, connected, leaves, outcome] of [
+  ["a new", { featureLevel: 5 }, 2, "done"],
+  ["an older", {}, 1, "OutcomeUnknown"],
+] as const) {
   test(`after a cut, ${age} server gets a request again only with the key of its first attempt`, async () => {
     const server = new Server();
     server.connected = connected;
     const client = await server.open();
     for (const name of ["groupLeave", "groupCount", "liveSend"]) server.responses.set(name, undefined);
-    const requests = [client.request("groupLeave", { group: "a" }), client.request("groupCount", { group: "a" }), client.live.send("room", text("hi"))];
-    const outcomes = Promise.all(requests.map((request) => request.then(() => "done", ({ errorName }) => errorName)));
+    const requests = [
+      client.request("groupLeave", { group: "a" }),
+      client.request("groupCount", { group: "a" }),
+      client.live.send("room", text("hi")),
+    ];
+    const outcomes = Promise.all(
+      requests.map((request) =>
+        request.then(
+          () => "done",
+          ({ errorName }) => errorName,
+        ),
+      ),
+    );
     await server.run();
 
     server.cut();
@@ -136,7 +182,10 @@ test("a logout removes the push target although the application's session is ove
   assert.deepEqual(await leaving.erase(), { isPushTargetRemoved: true });
   await server.run();
   await other.queue(CHAT, text("too late"));
-  assert.deepEqual([requests, other.state, await stores.values.list("")], [["DELETE http://x/v1/push/targets/d Bearer t"], { kind: "ended", reason: "loggedOut" }, []]);
+  assert.deepEqual(
+    [requests, other.state, await stores.values.list("")],
+    [["DELETE http://x/v1/push/targets/d Bearer t"], { kind: "ended", reason: "loggedOut" }, []],
+  );
 });
 
 test("a logout without a network erases the store, and says that the server was not told", async () => {

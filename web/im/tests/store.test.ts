@@ -17,7 +17,13 @@ const CHAT = "c:ada:bob";
 const DAY_MS = 86_400_000;
 
 const text = (said: string) => ({ text: { text: said } });
-const says = (seq: number, more = {}) => ({ seq: String(seq), at: "1000000", sender: "bob", content: text(`secret ${seq}`), ...more });
+const says = (seq: number, more = {}) => ({
+  seq: String(seq),
+  at: "1000000",
+  sender: "bob",
+  content: text(`secret ${seq}`),
+  ...more,
+});
 const sentTexts = (socket: FakeSocket): string[] => socket.got("send").map(({ send }) => send.content.text.text);
 /** Lets everything happen that waits only for a store in memory. */
 const idle = (): Promise<void> => new Promise(setImmediate);
@@ -43,7 +49,13 @@ class SharedStore extends MemoryStore {
 }
 
 async function open(store: Store, host = new FakeHost()) {
-  const client = new Client({ host, url: "ws://x", user: "ada", tokens: async () => ({ token: "t", device: "d" }), store });
+  const client = new Client({
+    host,
+    url: "ws://x",
+    user: "ada",
+    tokens: async () => ({ token: "t", device: "d" }),
+    store,
+  });
   client.start();
   await client.restored;
   await idle();
@@ -74,9 +86,10 @@ test("a message is neither shown nor sent before it is stored", async () => {
   const { client, socket } = await pushed(store, []);
   const commit = store.commit.bind(store);
   let finish = () => {};
-  store.commit = (changes) => new Promise((done) => {
-    finish = () => done(commit(changes));
-  });
+  store.commit = (changes) =>
+    new Promise((done) => {
+      finish = () => done(commit(changes));
+    });
 
   const queued = client.queue(CHAT, text("hi"));
   await idle();
@@ -114,7 +127,9 @@ test("recall, trimming and expiry erase the text of a conversation that is not o
   assert.equal((await stored()).length, 4);
 
   socket.tell({ trimmed: { conversation: CHAT, first: "2" } });
-  socket.tell({ messageChanged: { conversation: CHAT, message: { seq: "2", revision: "1", gone: { how: "GONE_HOW_RECALLED" } } } });
+  socket.tell({
+    messageChanged: { conversation: CHAT, message: { seq: "2", revision: "1", gone: { how: "GONE_HOW_RECALLED" } } },
+  });
   await host.pass(5_000);
   await idle();
   assert.deepEqual(await stored(), ["secret 3"]);
@@ -134,7 +149,10 @@ test("stored history has no hidden gap: what lies between two ranges is pulled",
 });
 
 test("search passes the vectors that the server passes", async () => {
-  const { texts, contents } = searchVectors as unknown as { texts: [string, string, boolean][]; contents: [string, Content, boolean][] };
+  const { texts, contents } = searchVectors as unknown as {
+    texts: [string, string, boolean][];
+    contents: [string, Content, boolean][];
+  };
   const rows = texts.map(([words, said, isFound]): [string, Content, boolean] => [words, text(said), isFound]);
 
   for (const [words, content, isFound] of [...rows, ...contents]) {
@@ -185,7 +203,10 @@ test("a send that an outage has held up for a week is not repeated", async () =>
   await host.pass(0);
   host.socketNow.enter();
   await idle();
-  assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, host.socketNow.got("send").length], ["TooOld", 0]);
+  assert.deepEqual(
+    [client.conversation(CHAT).outgoing[0]?.failureName, host.socketNow.got("send").length],
+    ["TooOld", 0],
+  );
 });
 
 test("after a reset, stored replies fail until the user resends them, and other messages do not wait", async () => {
@@ -209,7 +230,10 @@ test("after a reset, stored replies fail until the user resends them, and other 
   socket.enter();
   socket.answer("sync", { synced: { reset: true, userSeq: "2", heads: "h0" } });
   await idle();
-  assert.deepEqual(client.conversation(CHAT).outgoing.map(({ failureName }) => failureName), ["HistoryReset", "HistoryReset"]);
+  assert.deepEqual(
+    client.conversation(CHAT).outgoing.map(({ failureName }) => failureName),
+    ["HistoryReset", "HistoryReset"],
+  );
   void client.resend(CHAT, cmid);
   assert.deepEqual(sentTexts(socket), ["plain", "in a thread"]);
 });
@@ -276,7 +300,9 @@ test("a tab that takes the store over skips nothing that the other tab has synce
 
   first.socket.tell({ changed: {} });
   await first.host.pass(1_000);
-  first.socket.answer("sync", { synced: { userSeq: "9", heads: "h2", conversations: [{ id: "g:new", head: "1", listed: true }] } });
+  first.socket.answer("sync", {
+    synced: { userSeq: "9", heads: "h2", conversations: [{ id: "g:new", head: "1", listed: true }] },
+  });
   await first.client.close();
   await idle();
 
@@ -313,7 +339,13 @@ test("what a closed tab has left unsent goes before what another tab writes next
 test("a folder keeps text and bytes by their keys, for one client at a time", async (context) => {
   const folder = await temporaryFolder(context);
   const store = new FolderStore(folder, "..");
-  await store.commit(new Map<string, string | Blob>([["a/c:Zoe|x/1", "upper"], ["a/c:zoe|x/1", "lower"], ["b", new Blob(["bytes"])]]));
+  await store.commit(
+    new Map<string, string | Blob>([
+      ["a/c:Zoe|x/1", "upper"],
+      ["a/c:zoe|x/1", "lower"],
+      ["b", new Blob(["bytes"])],
+    ]),
+  );
   await store.commit(new Map([["a/c:zoe|x/1", undefined]]));
   await assert.rejects(new FolderStore(folder, "..").get("b"), /is open in process/);
   await store.close();
@@ -334,10 +366,24 @@ test("a folder takes the key of a conversation between the longest ids", async (
 });
 
 test("a folder finishes a commit that a kill has interrupted, or has none of it", async (context) => {
-  for (const [left, expected] of [["staged", [["a", "old"], ["b", "old"]]], ["committed", [["a", "new"]]]] as const) {
+  for (const [left, expected] of [
+    [
+      "staged",
+      [
+        ["a", "old"],
+        ["b", "old"],
+      ],
+    ],
+    ["committed", [["a", "new"]]],
+  ] as const) {
     const folder = await temporaryFolder(context);
     const store = new FolderStore(folder, "ada");
-    await store.commit(new Map([["a", "old"], ["b", "old"]]));
+    await store.commit(
+      new Map([
+        ["a", "old"],
+        ["b", "old"],
+      ]),
+    );
     await store.close();
 
     const [account = ""] = await readdir(folder);

@@ -19,7 +19,8 @@ class Browser {
     const tab = this.tabs;
     return {
       post: (word) => {
-        for (const [other, hear] of this.ears) if (other !== tab) void Promise.resolve().then(() => hear(structuredClone(word)));
+        for (const [other, hear] of this.ears)
+          if (other !== tab) void Promise.resolve().then(() => hear(structuredClone(word)));
       },
       listen: (hear) => {
         this.ears.set(tab, (word) => isFrozen() || hear(word));
@@ -52,7 +53,11 @@ class Tab {
   asleep = false;
 
   constructor(host: FakeHost, browser: Browser) {
-    this.tabs = new Tabs(host, browser.neighbours(() => this.asleep), () => this.link.hurry());
+    this.tabs = new Tabs(
+      host,
+      browser.neighbours(() => this.asleep),
+      () => this.link.hurry(),
+    );
     this.link = new Link(this.tabs.shared(), "ws://chat", async () => ({ token: "t", device: "browser" }), {
       state: () => {},
       connected: () => {},
@@ -91,7 +96,10 @@ test("a second tab shares the socket of the first: both hear what is pushed, and
   host.socketNow.tell(changed("a", "1"));
   await settle();
   assert.deepEqual([first.heard, second.heard], [["a"], ["a"]]);
-  const answers: Promise<unknown>[] = [first.link.ask({ sync: { from: "first" } }), second.link.ask({ sync: { from: "second" } })];
+  const answers: Promise<unknown>[] = [
+    first.link.ask({ sync: { from: "first" } }),
+    second.link.ask({ sync: { from: "second" } }),
+  ];
   await settle();
   const asked = host.socketNow.got("sync");
   assert.equal(new Set(asked.map(({ rid }) => rid)).size, 2);

@@ -38,12 +38,16 @@ export class BoardClient {
     this.replica = new Replica({
       // A full board may take longer than `Api.get` waits.
       read: async () => (await call.api().raw("GET", `${this.path}/elements`)).json() as Promise<BoardState>,
-      send: async ({ method, path, body }) => (await call.api().ask<{ version?: number }>(method, this.path + path, body)).version ?? 0,
+      send: async ({ method, path, body }) =>
+        (await call.api().ask<{ version?: number }>(method, this.path + path, body)).version ?? 0,
       changed: () => this.changed(),
       refused: (error) => this.report(error),
     });
     // A draft that is lost does not matter.
-    this.draftSender = new DraftSender((payload) => void room.localParticipant.publishData(payload, { topic: DRAFT_TOPIC, reliable: false }).catch(() => {}));
+    this.draftSender = new DraftSender(
+      (payload) =>
+        void room.localParticipant.publishData(payload, { topic: DRAFT_TOPIC, reliable: false }).catch(() => {}),
+    );
     room.on(RoomEvent.DataReceived, this.receive).on(RoomEvent.Reconnected, this.reload);
   }
 
@@ -123,10 +127,17 @@ export class BoardClient {
 
   private readonly reload = (): void => void this.replica.reload();
 
-  private readonly receive = (payload: Uint8Array, sender?: RemoteParticipant, _kind?: unknown, topic?: string): void => {
-    if (topic === BOARD_TOPIC && sender === undefined) this.follow(JSON.parse(new TextDecoder().decode(payload)) as Announcement);
+  private readonly receive = (
+    payload: Uint8Array,
+    sender?: RemoteParticipant,
+    _kind?: unknown,
+    topic?: string,
+  ): void => {
+    if (topic === BOARD_TOPIC && sender === undefined)
+      this.follow(JSON.parse(new TextDecoder().decode(payload)) as Announcement);
     if (topic !== DRAFT_TOPIC || sender === undefined) return;
-    if (this.isAllowed(sender.identity) || this.accepted.has(sender.identity)) this.drafts.receive(sender.identity, payload);
+    if (this.isAllowed(sender.identity) || this.accepted.has(sender.identity))
+      this.drafts.receive(sender.identity, payload);
   };
 
   private follow(announcement: Announcement): void {
@@ -151,7 +162,10 @@ export class BoardClient {
   private check(): void {
     const expect = ({ version = 0 }: BoardState): void => this.replica.expect(version);
     // The next check asks again.
-    this.call.api().get<BoardState>(this.path).then(expect, () => {});
+    this.call
+      .api()
+      .get<BoardState>(this.path)
+      .then(expect, () => {});
   }
 
   /** A page's slide if it is here; otherwise it is fetched. */

@@ -66,10 +66,18 @@ export function readDraft(payload: Uint8Array): BoardElement | undefined {
     const { page, id, shape } = JSON.parse(new TextDecoder().decode(payload)) as BoardElement;
     const { kind, color, size, points } = shape;
     const isNamed = typeof page === "string" && typeof id === "string";
-    const isStyled = KINDS.includes(kind) && kind !== "text" && /^#[0-9a-f]{6}$/i.test(color) && Number.isInteger(size) && size > 0 && size <= SIZE_MAX;
+    const isStyled =
+      KINDS.includes(kind) &&
+      kind !== "text" &&
+      /^#[0-9a-f]{6}$/i.test(color) &&
+      Number.isInteger(size) &&
+      size > 0 &&
+      size <= SIZE_MAX;
     const hasPairs = isStroke(kind) ? points.length % 2 === 0 && points.length <= NUMBERS_MAX : points.length === 4;
     const isOnPage = points.every((value) => Number.isInteger(value) && Math.abs(value) <= PAGE_WIDTH);
-    return isNamed && isStyled && hasPairs && isOnPage ? { page, id, shape: { kind, color: String(color), size, points } } : undefined;
+    return isNamed && isStyled && hasPairs && isOnPage
+      ? { page, id, shape: { kind, color: String(color), size, points } }
+      : undefined;
   } catch {
     return undefined;
   }

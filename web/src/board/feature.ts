@@ -56,10 +56,22 @@ export function boardFeature(call: CallContext): Feature {
   look();
 
   const more = (): MenuItem[] => {
-    const items: MenuItem[] = [{ label: t("whiteboard"), icon: "board", checked: session?.isBoardShown ?? false, run: async () => (await start()).toggleBoard() }];
+    const items: MenuItem[] = [
+      {
+        label: t("whiteboard"),
+        icon: "board",
+        checked: session?.isBoardShown ?? false,
+        run: async () => (await start()).toggleBoard(),
+      },
+    ];
     const [screen] = sharedScreens(call);
     if (screen !== undefined) {
-      items.push({ label: t("drawOnScreen"), icon: "pen", checked: session?.isScreenShown ?? false, run: async () => (await start()).toggleScreen(screen) });
+      items.push({
+        label: t("drawOnScreen"),
+        icon: "pen",
+        checked: session?.isScreenShown ?? false,
+        run: async () => (await start()).toggleScreen(screen),
+      });
     }
     return items;
   };

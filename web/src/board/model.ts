@@ -94,7 +94,8 @@ export function applyChange(content: Content, { board, drawn, erased, cleared }:
   if (board !== undefined) content.board = { ...content.board, ...board };
   if (drawn !== undefined) content.elements.set(keyOf(drawn), drawn);
   if (erased !== undefined) content.elements.delete(keyOf(erased));
-  if (cleared !== undefined) for (const element of elementsOf(content, cleared.page)) content.elements.delete(keyOf(element));
+  if (cleared !== undefined)
+    for (const element of elementsOf(content, cleared.page)) content.elements.delete(keyOf(element));
 }
 
 /** The elements of a page, the lowest first. */

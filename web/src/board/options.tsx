@@ -30,7 +30,12 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
       {isHost && !isScreen && <SlidePicker client={client} done={close} />}
       {isHost && (
         <label class="check">
-          <input type="checkbox" name="restricted" checked={board.restricted === true} onChange={(event) => client.edit(update({ restricted: event.currentTarget.checked }))} />
+          <input
+            type="checkbox"
+            name="restricted"
+            checked={board.restricted === true}
+            onChange={(event) => client.edit(update({ restricted: event.currentTarget.checked }))}
+          />
           <span>{t("restrict")}</span>
         </label>
       )}
@@ -46,7 +51,9 @@ export function Options({ client, page, isScreen, close }: Props): JSX.Element {
         </>
       )}
       {isHost && <SureButton action="clear" label={t("clear")} run={() => finish(clear(page))} />}
-      {isHost && !isScreen && board.pages.length > 1 && <SureButton action="remove" label={t("removePage")} run={() => finish(removePage(page))} />}
+      {isHost && !isScreen && board.pages.length > 1 && (
+        <SureButton action="remove" label={t("removePage")} run={() => finish(removePage(page))} />
+      )}
     </div>
   );
 }
@@ -71,8 +78,21 @@ function SlidePicker({ client, done }: { client: BoardClient; done: () => void }
   };
   return (
     <>
-      <input ref={input} type="file" accept="application/pdf,image/png,image/jpeg,image/webp,image/gif,image/avif" multiple hidden onChange={(event) => void add([...(event.currentTarget.files ?? [])])} />
-      <button type="button" class="quiet" data-action="slides" aria-live="polite" onClick={() => added === undefined && input.current?.click()}>
+      <input
+        ref={input}
+        type="file"
+        accept="application/pdf,image/png,image/jpeg,image/webp,image/gif,image/avif"
+        multiple
+        hidden
+        onChange={(event) => void add([...(event.currentTarget.files ?? [])])}
+      />
+      <button
+        type="button"
+        class="quiet"
+        data-action="slides"
+        aria-live="polite"
+        onClick={() => added === undefined && input.current?.click()}
+      >
         {added === undefined ? t("addSlides") : t("addingSlide", { number: added + 1 })}
       </button>
     </>
@@ -83,7 +103,14 @@ function SlidePicker({ client, done }: { client: BoardClient; done: () => void }
 function SureButton({ action, label, run }: { action: string; label: string; run: () => void }): JSX.Element {
   const [isAsked, setAsked] = useState(false);
   return (
-    <button type="button" class={isAsked ? "quiet board-sure" : "quiet"} data-action={action} aria-live="polite" onClick={isAsked ? run : () => setAsked(true)} onBlur={() => setAsked(false)}>
+    <button
+      type="button"
+      class={isAsked ? "quiet board-sure" : "quiet"}
+      data-action={action}
+      aria-live="polite"
+      onClick={isAsked ? run : () => setAsked(true)}
+      onBlur={() => setAsked(false)}
+    >
       {isAsked ? t("sure") : label}
     </button>
   );

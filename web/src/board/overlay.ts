@@ -7,7 +7,9 @@ import { Surface } from "./surface";
 export class ScreenOverlay {
   readonly element: HTMLDivElement = h("div", { class: "board-overlay", attrs: { "aria-hidden": "true" } });
   private readonly surface = new Surface(this.element);
-  private readonly observer = new ResizeObserver(() => this.surface.resize(this.element.clientWidth, this.element.clientHeight));
+  private readonly observer = new ResizeObserver(() =>
+    this.surface.resize(this.element.clientWidth, this.element.clientHeight),
+  );
   private readonly unsubscribe: () => void;
 
   constructor(client: BoardClient, sid: string) {

@@ -13,7 +13,11 @@ GlobalWorkerOptions.workerSrc = new URL(workerUrl, import.meta.url).href;
 const DECODERS: Record<string, string> = { "jbig2.wasm": jbig2Url, "openjpeg.wasm": openjpegUrl };
 
 /** Each page, as large as fits into `size`. `lacksFont` is called when text has to be left out. */
-export async function* pagesOf(file: File, size: { width: number; height: number }, lacksFont: () => void): AsyncGenerator<HTMLCanvasElement> {
+export async function* pagesOf(
+  file: File,
+  size: { width: number; height: number },
+  lacksFont: () => void,
+): AsyncGenerator<HTMLCanvasElement> {
   class Resources {
     async fetch({ kind, filename }: { kind: string; filename: string }): Promise<Uint8Array> {
       // The character maps for East Asian fonts that a file does not embed would add 169 files to the program.

@@ -64,7 +64,10 @@ export class Pen {
     if (draft === undefined) {
       const count = Math.ceil(distance / ERASER_STEP);
       for (let index = 1; index <= count; index += 1) {
-        this.eraseAt(step, { x: last.x + ((point.x - last.x) * index) / count, y: last.y + ((point.y - last.y) * index) / count });
+        this.eraseAt(step, {
+          x: last.x + ((point.x - last.x) * index) / count,
+          y: last.y + ((point.y - last.y) * index) / count,
+        });
       }
       return;
     }
@@ -97,7 +100,12 @@ export class Pen {
   }
 
   private element(page: string, kind: Kind, points: number[]): BoardElement {
-    return { page, id: newId(), author: this.client.identity, shape: { kind, color: this.color, size: SIZES[kind] * this.thickness, points } };
+    return {
+      page,
+      id: newId(),
+      author: this.client.identity,
+      shape: { kind, color: this.color, size: SIZES[kind] * this.thickness, points },
+    };
   }
 
   /** A stroke that has the most points is kept, and goes on as a new element. */
@@ -118,7 +126,8 @@ export class Pen {
 
   private eraseAt(step: Step, point: Point): void {
     const id = this.surface.idAt(point);
-    const element = id === undefined ? undefined : this.client.replica.content.elements.get(keyOf({ page: step.page, id }));
+    const element =
+      id === undefined ? undefined : this.client.replica.content.elements.get(keyOf({ page: step.page, id }));
     if (element === undefined) return;
 
     step.erased.push(element);

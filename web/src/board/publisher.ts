@@ -3,7 +3,14 @@
 // There is no vote. While the track is missing, every host's page waits for its turn, and then publishes it. If two did
 // at once, the one with the higher sid withdraws. So another page takes over when the publisher is gone.
 
-import { type LocalTrack, type Participant, type RemoteTrackPublication, type Room, Track, type TrackPublication } from "livekit-client";
+import {
+  type LocalTrack,
+  type Participant,
+  type RemoteTrackPublication,
+  type Room,
+  Track,
+  type TrackPublication,
+} from "livekit-client";
 import { h } from "../core/dom";
 import type { BoardClient } from "./client";
 import { BOARD_TRACK } from "./names";
@@ -46,7 +53,8 @@ export class BoardPublisher {
     const isWanted = room.isRecording && this.client.board.open === true && this.client.call.isHost();
     if (this.camera !== undefined) {
       const own = this.publication();
-      if (!isWanted || own === undefined || own.isMuted || others.some((other) => other.trackSid < own.trackSid)) void this.withdraw();
+      if (!isWanted || own === undefined || own.isMuted || others.some((other) => other.trackSid < own.trackSid))
+        void this.withdraw();
     } else if (isWanted && others.length === 0 && mayPublish(room.localParticipant)) {
       this.missingSince ??= performance.now();
       if (performance.now() - this.missingSince >= this.turn() * TURN_MS) void this.publish();
@@ -141,5 +149,8 @@ function remoteBoardTracks(room: Room): RemoteTrackPublication[] {
 
 /** A token that lists its sources does not allow a track without one, and hidden participants are not recorded. */
 function mayPublish({ permissions }: Participant): boolean {
-  return permissions === undefined || (permissions.canPublish && permissions.canPublishSources.length === 0 && !permissions.hidden);
+  return (
+    permissions === undefined ||
+    (permissions.canPublish && permissions.canPublishSources.length === 0 && !permissions.hidden)
+  );
 }

@@ -110,7 +110,8 @@ export class BoardSession {
     const shared = sharedScreens(this.call);
     if (this.screen !== undefined && !shared.includes(this.screen)) this.screen = undefined;
 
-    const isPublished = (sid: string): boolean => [...this.call.room.remoteParticipants.values()].some((other) => other.trackPublications.has(sid));
+    const isPublished = (sid: string): boolean =>
+      [...this.call.room.remoteParticipants.values()].some((other) => other.trackPublications.has(sid));
     for (const [sid, overlay] of this.overlays) {
       if (isPublished(sid)) continue;
       overlay.close();

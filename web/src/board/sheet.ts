@@ -12,7 +12,12 @@ import { Surface } from "./surface";
 const TEXT_CHARS_MAX = 300;
 /** How far an arrow key moves the cursor; five times as far with Shift. */
 const KEY_STEP = 20;
-const ARROWS: Record<string, Point> = { ArrowLeft: { x: -1, y: 0 }, ArrowRight: { x: 1, y: 0 }, ArrowUp: { x: 0, y: -1 }, ArrowDown: { x: 0, y: 1 } };
+const ARROWS: Record<string, Point> = {
+  ArrowLeft: { x: -1, y: 0 },
+  ArrowRight: { x: 1, y: 0 },
+  ArrowUp: { x: 0, y: -1 },
+  ArrowDown: { x: 0, y: 1 },
+};
 
 export class Sheet {
   readonly element: HTMLElement;
@@ -46,7 +51,13 @@ export class Sheet {
     });
     this.field = h("input", {
       class: "board-field",
-      attrs: { "aria-label": t("text"), dir: "auto", maxlength: String(TEXT_CHARS_MAX), enterkeyhint: "done", hidden: "" },
+      attrs: {
+        "aria-label": t("text"),
+        dir: "auto",
+        maxlength: String(TEXT_CHARS_MAX),
+        enterkeyhint: "done",
+        hidden: "",
+      },
       on: { keydown: (event) => this.onFieldKey(event), blur: () => this.endText() },
     });
     const keys = h("p", { class: "board-keys", text: t("keys"), attrs: { id: "board-keys" } });

@@ -49,7 +49,14 @@ export class Surface {
     // A canvas without pixels cannot be drawn.
     if (width < 1 || height < 1) return;
     const scale = Math.max(width / PAGE_WIDTH, height / PAGE_HEIGHT);
-    this.stage.setAttrs({ width, height, scaleX: scale, scaleY: scale, x: (width - PAGE_WIDTH * scale) / 2, y: (height - PAGE_HEIGHT * scale) / 2 });
+    this.stage.setAttrs({
+      width,
+      height,
+      scaleX: scale,
+      scaleY: scale,
+      x: (width - PAGE_WIDTH * scale) / 2,
+      y: (height - PAGE_HEIGHT * scale) / 2,
+    });
   }
 
   /** The eraser finds the elements that are `erasable`. */
@@ -108,7 +115,14 @@ class ElementGroup {
 function nodeOf({ kind, color, size, points, text = "" }: Shape): KonvaShape {
   const [x = 0, y = 0, endX = x, endY = y] = points;
   const hitStrokeWidth = size + 2 * ERASER_REACH;
-  const line = { stroke: color, strokeWidth: size, hitStrokeWidth, lineCap: "round", lineJoin: "round", perfectDrawEnabled: false } as const;
+  const line = {
+    stroke: color,
+    strokeWidth: size,
+    hitStrokeWidth,
+    lineCap: "round",
+    lineJoin: "round",
+    perfectDrawEnabled: false,
+  } as const;
   const outline = { ...line, fillEnabled: false };
 
   switch (kind) {
@@ -124,9 +138,25 @@ function nodeOf({ kind, color, size, points, text = "" }: Shape): KonvaShape {
     case "rectangle":
       return new Rect({ ...outline, x, y, width: endX - x, height: endY - y });
     case "ellipse":
-      return new Ellipse({ ...outline, x: (x + endX) / 2, y: (y + endY) / 2, radiusX: Math.abs(endX - x) / 2, radiusY: Math.abs(endY - y) / 2 });
+      return new Ellipse({
+        ...outline,
+        x: (x + endX) / 2,
+        y: (y + endY) / 2,
+        radiusX: Math.abs(endX - x) / 2,
+        radiusY: Math.abs(endY - y) / 2,
+      });
     case "text":
-      return wrapped(new Text({ x, y, text, direction: BEGINS_RIGHT_TO_LEFT.test(text) ? "rtl" : "ltr", fill: color, fontSize: size, fontFamily: "system-ui, sans-serif" }));
+      return wrapped(
+        new Text({
+          x,
+          y,
+          text,
+          direction: BEGINS_RIGHT_TO_LEFT.test(text) ? "rtl" : "ltr",
+          fill: color,
+          fontSize: size,
+          fontFamily: "system-ui, sans-serif",
+        }),
+      );
   }
 }
 

@@ -43,7 +43,15 @@ interface ButtonProps {
 /** A disabled one keeps the focus, which the last undo would lose otherwise. */
 function Button({ icon, label, pressed, disabled = false, run }: ButtonProps): JSX.Element {
   return (
-    <button type="button" data-action={icon} aria-label={label} title={label} aria-pressed={pressed} aria-disabled={disabled} onClick={disabled ? undefined : run}>
+    <button
+      type="button"
+      data-action={icon}
+      aria-label={label}
+      title={label}
+      aria-pressed={pressed}
+      aria-disabled={disabled}
+      onClick={disabled ? undefined : run}
+    >
       <svg viewBox="0 0 24 24" class="icon" aria-hidden="true">
         <path d={ICONS[icon]} />
       </svg>
@@ -72,26 +80,56 @@ export function ToolBar({ client, page, pen, changed }: BarProps & { pen: Pen; c
       </fieldset>
       <fieldset aria-label={t("color")}>
         {(Object.keys(COLORS) as (keyof typeof COLORS)[]).map((name) => (
-          <button key={name} type="button" data-action={name} aria-label={t(name)} title={t(name)} aria-pressed={pen.color === COLORS[name]} onClick={() => choose({ color: COLORS[name] })}>
+          <button
+            key={name}
+            type="button"
+            data-action={name}
+            aria-label={t(name)}
+            title={t(name)}
+            aria-pressed={pen.color === COLORS[name]}
+            onClick={() => choose({ color: COLORS[name] })}
+          >
             <span class="board-swatch" style={{ background: COLORS[name] }} />
           </button>
         ))}
       </fieldset>
-      <select aria-label={t("thickness")} value={pen.thickness} onChange={(event) => choose({ thickness: Number(event.currentTarget.value) })}>
+      <select
+        aria-label={t("thickness")}
+        value={pen.thickness}
+        onChange={(event) => choose({ thickness: Number(event.currentTarget.value) })}
+      >
         {THICKNESSES.map((name, index) => (
           <option key={name} value={index + 1}>
             {t(name)}
           </option>
         ))}
       </select>
-      <Button icon="undo" label={t("undo")} disabled={!client.history.canUndo(page)} run={() => client.history.undo(page)} />
-      <Button icon="redo" label={t("redo")} disabled={!client.history.canRedo(page)} run={() => client.history.redo(page)} />
+      <Button
+        icon="undo"
+        label={t("undo")}
+        disabled={!client.history.canUndo(page)}
+        run={() => client.history.undo(page)}
+      />
+      <Button
+        icon="redo"
+        label={t("redo")}
+        disabled={!client.history.canRedo(page)}
+        run={() => client.history.redo(page)}
+      />
     </div>
   );
 }
 
-export function PageBar({ client, page, isScreen, putAway }: BarProps & { isScreen: boolean; putAway: () => void }): JSX.Element {
-  const showOptions = (): void => client.call.showDialog(t("options"), (close) => <Options client={client} page={page} isScreen={isScreen} close={close} />);
+export function PageBar({
+  client,
+  page,
+  isScreen,
+  putAway,
+}: BarProps & { isScreen: boolean; putAway: () => void }): JSX.Element {
+  const showOptions = (): void =>
+    client.call.showDialog(t("options"), (close) => (
+      <Options client={client} page={page} isScreen={isScreen} close={close} />
+    ));
   const closeLabel = isScreen ? t("stopDrawing") : t(client.mayClose ? "closeForAll" : "hide");
 
   return (
@@ -122,9 +160,19 @@ function Pages({ client, page }: BarProps): JSX.Element {
   };
   return (
     <>
-      <Button icon="previous" label={t("previousPage")} disabled={index <= 0} run={() => turnTo(pages[index - 1]?.id)} />
+      <Button
+        icon="previous"
+        label={t("previousPage")}
+        disabled={index <= 0}
+        run={() => turnTo(pages[index - 1]?.id)}
+      />
       {position}
-      <Button icon="next" label={t("nextPage")} disabled={index >= pages.length - 1} run={() => turnTo(pages[index + 1]?.id)} />
+      <Button
+        icon="next"
+        label={t("nextPage")}
+        disabled={index >= pages.length - 1}
+        run={() => turnTo(pages[index + 1]?.id)}
+      />
       <Button icon="add" label={t("addPage")} disabled={pages.length >= PAGES_MAX} run={add} />
     </>
   );

@@ -92,7 +92,8 @@ export class BoardView {
 
   private onKey(event: KeyboardEvent): void {
     const key = event.key.toLowerCase();
-    if (isTyping(event) || !(event.ctrlKey || event.metaKey) || !["z", "y"].includes(key) || !this.client.mayDraw) return;
+    if (isTyping(event) || !(event.ctrlKey || event.metaKey) || !["z", "y"].includes(key) || !this.client.mayDraw)
+      return;
 
     event.preventDefault();
     if (key === "y" || event.shiftKey) this.client.history.redo(this.page);

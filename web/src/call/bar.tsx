@@ -43,15 +43,39 @@ export function Bar(props: BarProps): JSX.Element {
           press={actions.toggleScreen}
         />
       )}
-      {model.may.hand && <Round look="lit" icon="hand" label={t(isRaised ? "lowerHand" : "raiseHand")} shortcut="H" pressed={isRaised} disabled={!isConnected} press={actions.toggleHand} />}
-      {model.may.react && <Round look="bar-react wide-only" icon="smile" label={t("react")} shortcut="R" press={(button) => openMenu("react", button)} hasMenu />}
+      {model.may.hand && (
+        <Round
+          look="lit"
+          icon="hand"
+          label={t(isRaised ? "lowerHand" : "raiseHand")}
+          shortcut="H"
+          pressed={isRaised}
+          disabled={!isConnected}
+          press={actions.toggleHand}
+        />
+      )}
+      {model.may.react && (
+        <Round
+          look="bar-react wide-only"
+          icon="smile"
+          label={t("react")}
+          shortcut="R"
+          press={(button) => openMenu("react", button)}
+          hasMenu
+        />
+      )}
       <Round look="bar-more" icon="more" label={t("more")} press={(button) => openMenu("more", button)} hasMenu />
       <Round look="danger" icon="leave" label={t("leave")} press={actions.leave} />
     </nav>
   );
 }
 
-function DeviceSwitch({ model, openMenu, use, toggle }: BarProps & { use: "microphone" | "camera"; toggle(): void }): JSX.Element {
+function DeviceSwitch({
+  model,
+  openMenu,
+  use,
+  toggle,
+}: BarProps & { use: "microphone" | "camera"; toggle(): void }): JSX.Element {
   const { key, on, off } = SWITCHES[use];
   const state = model[use];
   const isOn = state !== "off";
@@ -70,7 +94,13 @@ function DeviceSwitch({ model, openMenu, use, toggle }: BarProps & { use: "micro
         disabled={!isOn && !mayTurnOn}
         press={toggle}
       />
-      <Round look="bar-choose wide-only" icon="up" label={t(`${use}Choose`)} press={(button) => openMenu(use, button)} hasMenu />
+      <Round
+        look="bar-choose wide-only"
+        icon="up"
+        label={t(`${use}Choose`)}
+        press={(button) => openMenu(use, button)}
+        hasMenu
+      />
     </div>
   );
 }
@@ -88,7 +118,17 @@ interface RoundProps {
   press(button: HTMLElement): void;
 }
 
-function Round({ look, icon, label, hint = label, shortcut, pressed, disabled, hasMenu, press }: RoundProps): JSX.Element {
+function Round({
+  look,
+  icon,
+  label,
+  hint = label,
+  shortcut,
+  pressed,
+  disabled,
+  hasMenu,
+  press,
+}: RoundProps): JSX.Element {
   return (
     <button
       type="button"

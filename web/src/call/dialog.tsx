@@ -6,7 +6,15 @@ import { Icon } from "../core/preact";
 import { t } from "../words/common";
 
 /** A modal dialog. `content` gets the function that closes it; `closed` is called when the focus is back. */
-export function Dialog({ title, content, closed }: { title: string; content(close: () => void): ComponentChild; closed(): void }): JSX.Element {
+export function Dialog({
+  title,
+  content,
+  closed,
+}: {
+  title: string;
+  content(close: () => void): ComponentChild;
+  closed(): void;
+}): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = () => dialog.current?.close();
 

@@ -76,8 +76,4 @@ export interface Feature {
 export type StartFeature = (call: CallContext) => Feature;
 
 /** All features, in the order of their lines in the menus. */
-export const FEATURES: StartFeature[] = [
-  boardFeature,
-  doorFeature,
-  effectsFeature,
-];
+export const FEATURES: StartFeature[] = [boardFeature, doorFeature, effectsFeature];

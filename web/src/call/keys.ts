@@ -61,7 +61,8 @@ export class Keys {
       return;
     }
 
-    const control = event.target instanceof Element && !this.isPointing ? event.target.closest("button, summary") : null;
+    const control =
+      event.target instanceof Element && !this.isPointing ? event.target.closest("button, summary") : null;
     const isOnButton = control?.getAttribute("aria-keyshortcuts") === "M";
     if (event.repeat || !this.page.isMuted() || (control !== null && !isOnButton)) return;
 

@@ -14,24 +14,38 @@ const DOUBLE_CLICK_SCALE = 2.5;
 const WHEEL_DOUBLES_PX = 300;
 const WHEEL_LINE_PX = 16;
 const ARROW_PX = 60;
-const ARROWS: Record<string, Point> = { ArrowLeft: { x: 1, y: 0 }, ArrowRight: { x: -1, y: 0 }, ArrowUp: { x: 0, y: 1 }, ArrowDown: { x: 0, y: -1 } };
+const ARROWS: Record<string, Point> = {
+  ArrowLeft: { x: 1, y: 0 },
+  ArrowRight: { x: -1, y: 0 },
+  ArrowUp: { x: 0, y: 1 },
+  ArrowDown: { x: 0, y: -1 },
+};
 
 /** Sizes the `frame` of a tile's video. It really grows: the SDK asks for a sharper video by its size alone. */
 export class Magnifier {
   private zoom: Zoom = WHOLE;
   private readonly pointers = new Map<number, Point>();
-  private readonly reset = h("button", { attrs: { type: "button", title: t("zoomReset") }, on: { click: () => this.set(WHOLE) } });
+  private readonly reset = h("button", {
+    attrs: { type: "button", title: t("zoomReset") },
+    on: { click: () => this.set(WHOLE) },
+  });
 
   constructor(
     private readonly tile: HTMLElement,
     private readonly frame: HTMLElement,
     private readonly video: HTMLVideoElement,
   ) {
-    const buttons = [this.button(t("zoomOut"), "minus", 1 / STEP), this.reset, this.button(t("zoomIn"), "attach", STEP)];
+    const buttons = [
+      this.button(t("zoomOut"), "minus", 1 / STEP),
+      this.reset,
+      this.button(t("zoomIn"), "attach", STEP),
+    ];
     tile.append(h("div", { class: "tile-zoom", on: { keydown: (event) => this.onKey(event) } }, ...buttons));
 
     tile.addEventListener("wheel", (event) => this.onWheel(event), { passive: false });
-    video.addEventListener("dblclick", (event) => this.enlarge(this.zoom.scale > 1 ? 0 : DOUBLE_CLICK_SCALE, this.pointOf(event)));
+    video.addEventListener("dblclick", (event) =>
+      this.enlarge(this.zoom.scale > 1 ? 0 : DOUBLE_CLICK_SCALE, this.pointOf(event)),
+    );
     video.addEventListener("pointerdown", (event) => this.onDown(event));
     video.addEventListener("pointermove", (event) => this.onMove(event));
     video.addEventListener("lostpointercapture", ({ pointerId }) => this.pointers.delete(pointerId));
@@ -41,7 +55,10 @@ export class Magnifier {
   }
 
   private button(label: string, icon: IconName, factor: number): HTMLElement {
-    const button = h("button", { attrs: { type: "button", title: label, "aria-label": label }, on: { click: () => this.enlarge(factor) } });
+    const button = h("button", {
+      attrs: { type: "button", title: label, "aria-label": label },
+      on: { click: () => this.enlarge(factor) },
+    });
     setIcon(button, icon);
     return button;
   }

@@ -52,14 +52,25 @@ export function Menu({ menu, close, choose }: MenuProps): JSX.Element {
     if (event.key === "Escape" || event.key === "Tab") return close();
 
     const lines = [...(element.current?.querySelectorAll("button") ?? [])];
-    const next = nextIndex(event.key, lines.indexOf(event.target as HTMLButtonElement), menu.row === true && document.dir === "rtl");
+    const next = nextIndex(
+      event.key,
+      lines.indexOf(event.target as HTMLButtonElement),
+      menu.row === true && document.dir === "rtl",
+    );
     if (next === undefined) return;
     event.preventDefault();
     lines.at(next % lines.length)?.focus();
   };
 
   return (
-    <div ref={element} class={menu.row ? "call-menu row" : "call-menu"} role="menu" tabIndex={0} aria-label={menu.label} onKeyDown={onKey}>
+    <div
+      ref={element}
+      class={menu.row ? "call-menu row" : "call-menu"}
+      role="menu"
+      tabIndex={0}
+      aria-label={menu.label}
+      onKeyDown={onKey}
+    >
       {menu.items().map((item) => (
         <Line item={item} choose={choose} />
       ))}
@@ -68,10 +79,20 @@ export function Menu({ menu, close, choose }: MenuProps): JSX.Element {
 }
 
 function Line({ item, choose }: { item: MenuItem; choose(item: MenuItem): void }): JSX.Element {
-  const state = item.checked === undefined ? ({ role: "menuitem" } as const) : ({ role: item.radio ? "menuitemradio" : "menuitemcheckbox", "aria-checked": item.checked } as const);
+  const state =
+    item.checked === undefined
+      ? ({ role: "menuitem" } as const)
+      : ({ role: item.radio ? "menuitemradio" : "menuitemcheckbox", "aria-checked": item.checked } as const);
 
   return (
-    <button type="button" tabIndex={-1} class={item.danger ? "danger" : undefined} aria-keyshortcuts={item.key} onClick={() => choose(item)} {...state}>
+    <button
+      type="button"
+      tabIndex={-1}
+      class={item.danger ? "danger" : undefined}
+      aria-keyshortcuts={item.key}
+      onClick={() => choose(item)}
+      {...state}
+    >
       {item.icon !== undefined && <Icon name={item.icon} />}
       <span>{item.label}</span>
       {item.checked === true && <Icon name="check" />}

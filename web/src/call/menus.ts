@@ -34,13 +34,22 @@ export interface MenuPage {
 export function menuItems(name: MenuName, page: MenuPage): MenuItem[] {
   switch (name) {
     case "microphone":
-      return [...deviceItems("audioinput", page), ...(canChooseSpeaker() ? deviceItems("audiooutput", page) : []), settingsItem(page)];
+      return [
+        ...deviceItems("audioinput", page),
+        ...(canChooseSpeaker() ? deviceItems("audiooutput", page) : []),
+        settingsItem(page),
+      ];
     case "camera":
       return [...deviceItems("videoinput", page), settingsItem(page)];
     case "react":
       return REACTIONS.map((emoji) => ({ label: emoji, run: () => page.actions.react(emoji) }));
     case "layout":
-      return ARRANGEMENTS.map((one) => ({ label: t(`layout_${one}`), radio: true, checked: one === page.grid.arrangement, run: () => page.grid.arrange(one) }));
+      return ARRANGEMENTS.map((one) => ({
+        label: t(`layout_${one}`),
+        radio: true,
+        checked: one === page.grid.arrangement,
+        run: () => page.grid.arrange(one),
+      }));
     case "more":
       return moreItems(page);
   }
@@ -60,7 +69,8 @@ export function tileItems(key: string, { model, devices, actions, features, grid
 
   const items: (MenuItem | false)[] = [
     { label: t(isPinned ? "unpin" : "pin"), icon: "pin", run: () => grid.togglePin(key) },
-    Boolean(document.fullscreenEnabled) && !document.fullscreenElement && { label: t("fullScreen"), icon: "full", run: enlarge },
+    Boolean(document.fullscreenEnabled) &&
+      !document.fullscreenElement && { label: t("fullScreen"), icon: "full", run: enlarge },
     canFlip(tile, devices.videoinput.length) && { label: t("switchCamera"), icon: "flip", run: actions.flipCamera },
     ...features.flatMap((feature) => feature.personMenu?.(person) ?? []),
   ];
@@ -73,10 +83,28 @@ function moreItems(page: MenuPage): MenuItem[] {
 
   const items: (MenuItem | false)[] = [
     isNarrow && model.may.react && { label: t("react"), icon: "smile", key: "R", run: () => page.openMenu("react") },
-    isNarrow && model.may.screen && canShareScreen() && { label: t(model.sharing ? "stopSharing" : "share"), icon: "screen", key: "S", run: actions.toggleScreen },
+    isNarrow &&
+      model.may.screen &&
+      canShareScreen() && {
+        label: t(model.sharing ? "stopSharing" : "share"),
+        icon: "screen",
+        key: "S",
+        run: actions.toggleScreen,
+      },
     { label: t("layout"), icon: "grid", run: () => page.openMenu("layout") },
-    Boolean(document.fullscreenEnabled) && { label: t("fullScreen"), icon: "full", key: "F", checked: Boolean(document.fullscreenElement), run: toggleFullScreen },
-    Boolean(smallWindow.isPossible) && { label: t("pictureInPicture"), icon: "inset", checked: smallWindow.isOpen, run: () => smallWindow.toggle() },
+    Boolean(document.fullscreenEnabled) && {
+      label: t("fullScreen"),
+      icon: "full",
+      key: "F",
+      checked: Boolean(document.fullscreenElement),
+      run: toggleFullScreen,
+    },
+    Boolean(smallWindow.isPossible) && {
+      label: t("pictureInPicture"),
+      icon: "inset",
+      checked: smallWindow.isOpen,
+      run: () => smallWindow.toggle(),
+    },
     ...page.features.flatMap((feature) => feature.more?.() ?? []),
     settingsItem(page),
     { label: t("stats"), icon: "stats", run: () => page.openPanel("stats") },
@@ -88,7 +116,13 @@ function moreItems(page: MenuPage): MenuItem[] {
 function deviceItems(kind: MediaDeviceKind, { devices, actions }: MenuPage): MenuItem[] {
   const icon = ({ audioinput: "mic", audiooutput: "sound", videoinput: "camera" } as const)[kind];
   const active = devices[kind].find(({ id }) => id === actions.activeDevice(kind)) ?? devices[kind][0];
-  return devices[kind].map(({ id, label }) => ({ label, icon, radio: true, checked: id === active?.id, run: () => actions.chooseDevice(kind, id) }));
+  return devices[kind].map(({ id, label }) => ({
+    label,
+    icon,
+    radio: true,
+    checked: id === active?.id,
+    run: () => actions.chooseDevice(kind, id),
+  }));
 }
 
 function settingsItem(page: MenuPage): MenuItem {

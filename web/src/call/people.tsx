@@ -51,12 +51,25 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
       {person.sharing && <Mark look="on" icon="screen" label={t("sharesScreen")} />}
       {!person.cameraOn && <Mark look="off" icon="cameraOff" label={t("cameraIsOff")} />}
       <MicrophoneMark person={person} />
-      <span class="bars" role="img" data-lit={QUALITY_BARS[quality]} data-quality={quality} aria-label={t(`quality_${quality}`)} title={t(`quality_${quality}`)}>
+      <span
+        class="bars"
+        role="img"
+        data-lit={QUALITY_BARS[quality]}
+        data-quality={quality}
+        aria-label={t(`quality_${quality}`)}
+        title={t(`quality_${quality}`)}
+      >
         <i />
         <i />
         <i />
       </span>
-      <button type="button" class="plain" aria-haspopup="menu" aria-label={t("optionsFor", { name })} onClick={({ currentTarget }) => openMenu(person, currentTarget)}>
+      <button
+        type="button"
+        class="plain"
+        aria-haspopup="menu"
+        aria-label={t("optionsFor", { name })}
+        onClick={({ currentTarget }) => openMenu(person, currentTarget)}
+      >
         <Icon name="more" />
       </button>
     </li>
@@ -65,7 +78,11 @@ function Row({ person, openMenu }: { person: Person } & Pick<PeopleProps, "openM
 
 function MicrophoneMark({ person }: { person: Person }): JSX.Element {
   if (!person.maySpeak) return <Mark look="barred" icon="micOff" label={t("mayNotSpeak")} />;
-  return person.microphoneOn ? <Mark look="on" icon="mic" label={t("microphoneIsOn")} /> : <Mark look="off" icon="micOff" label={t("microphoneIsOff")} />;
+  return person.microphoneOn ? (
+    <Mark look="on" icon="mic" label={t("microphoneIsOn")} />
+  ) : (
+    <Mark look="off" icon="micOff" label={t("microphoneIsOff")} />
+  );
 }
 
 function Mark({ look, icon, label }: { look: string; icon: IconName; label: string }): JSX.Element {

@@ -22,14 +22,22 @@ export function Settings(props: SettingsProps): JSX.Element {
   );
 }
 
-function DeviceField({ devices, actions, kind, label }: SettingsProps & { kind: MediaDeviceKind; label: string }): JSX.Element {
+function DeviceField({
+  devices,
+  actions,
+  kind,
+  label,
+}: SettingsProps & { kind: MediaDeviceKind; label: string }): JSX.Element {
   const choices = devices[kind];
   const active = actions.activeDevice(kind);
 
   return (
     <label class="field">
       <span class="label">{label}</span>
-      <select disabled={choices.length === 0} onChange={({ currentTarget }) => actions.chooseDevice(kind, currentTarget.value)}>
+      <select
+        disabled={choices.length === 0}
+        onChange={({ currentTarget }) => actions.chooseDevice(kind, currentTarget.value)}
+      >
         {choices.length === 0 && <option>{t("systemDefault")}</option>}
         {choices.map(({ id, label }) => (
           <option key={id} value={id} selected={id === active}>

@@ -181,7 +181,10 @@ export class CallView {
     this.partner = new URLSearchParams(location.search).get("with") || undefined;
     const focused = document.activeElement;
     render(this.page(model), this.element);
-    this.grid.render(model.tiles, this.first((feature) => feature.stage?.()));
+    this.grid.render(
+      model.tiles,
+      this.first((feature) => feature.stage?.()),
+    );
     this.smallWindow?.follow();
     document.title = `${this.unread > 0 ? `(${this.unread}) ` : ""}${this.partner ?? model.room} · ${brandName()}`;
 
@@ -200,13 +203,23 @@ export class CallView {
 
     return (
       <>
-        <Header logo={this.logo} room={this.partner ?? model.room} people={model.people.length} unread={this.unread} panel={this.panel} togglePanel={(panel) => this.togglePanel(panel)} invite={this.invite("quiet")}>
+        <Header
+          logo={this.logo}
+          room={this.partner ?? model.room}
+          people={model.people.length}
+          unread={this.unread}
+          panel={this.panel}
+          togglePanel={(panel) => this.togglePanel(panel)}
+          invite={this.invite("quiet")}
+        >
           {this.all((feature) => feature.mark?.())}
         </Header>
         <main class="call-main">
           {this.stage(model)}
           {this.side(model)}
-          {menu && later && <later.Menu menu={menu} close={() => this.closeMenu()} choose={(item) => this.choose(item)} />}
+          {menu && later && (
+            <later.Menu menu={menu} close={() => this.closeMenu()} choose={(item) => this.choose(item)} />
+          )}
         </main>
         <Bar model={model} actions={this.actions} openMenu={(name, button) => this.openBarMenu(name, button)} />
         {dialog && later && <later.Dialog key={dialog} {...dialog} closed={closed} />}
@@ -216,7 +229,8 @@ export class CallView {
 
   private stage(model: CallModel): JSX.Element {
     const isAlone = model.people.length === 1;
-    const isEmpty = isAlone && model.connection === "connected" && this.first((feature) => feature.stage?.()) === undefined;
+    const isEmpty =
+      isAlone && model.connection === "connected" && this.first((feature) => feature.stage?.()) === undefined;
 
     return (
       <div class="stage-area">
@@ -270,13 +284,22 @@ export class CallView {
       <aside class="panel" hidden={panel === undefined} aria-label={title}>
         <header>
           <h2 tabIndex={-1}>{title}</h2>
-          <button type="button" class="plain" aria-label={t("closePanel")} title={t("closePanel")} onClick={() => this.openPanel(undefined)}>
+          <button
+            type="button"
+            class="plain"
+            aria-label={t("closePanel")}
+            title={t("closePanel")}
+            onClick={() => this.openPanel(undefined)}
+          >
             <Icon name="close" />
           </button>
         </header>
         {panel === "people" && later && (
           <div class="people">
-            <later.People people={model.people} openMenu={({ identity, name }, button) => this.openTileMenu(`${identity}/camera`, name, button)}>
+            <later.People
+              people={model.people}
+              openMenu={({ identity, name }, button) => this.openTileMenu(`${identity}/camera`, name, button)}
+            >
               {this.all((feature) => feature.people?.())}
             </later.People>
             {this.invite("quiet")}
@@ -293,7 +316,13 @@ export class CallView {
     if (inviting === undefined || this.partner !== undefined) return undefined;
 
     return (
-      <button type="button" class={look} aria-label={t("invite")} title={t("invite")} onClick={() => inviting.invite?.()}>
+      <button
+        type="button"
+        class={look}
+        aria-label={t("invite")}
+        title={t("invite")}
+        onClick={() => inviting.invite?.()}
+      >
         <Icon name="link" />
         <span>{t("invite")}</span>
       </button>
@@ -331,7 +360,10 @@ export class CallView {
   private openDialog(name: "settings" | "keys"): void {
     this.showDialog(t(name), () => {
       const { later } = this;
-      return later && (name === "keys" ? <later.KeyList /> : <later.Settings devices={this.devices} actions={this.actions} />);
+      return (
+        later &&
+        (name === "keys" ? <later.KeyList /> : <later.Settings devices={this.devices} actions={this.actions} />)
+      );
     });
   }
 
@@ -355,11 +387,21 @@ export class CallView {
   private openBarMenu(name: MenuName, button?: HTMLElement): void {
     const buttons = [...this.element.querySelectorAll<HTMLElement>(`.bar-${name}, .bar-more`)];
     const at = button ?? buttons.find((one) => one.offsetWidth > 0);
-    if (at !== undefined) this.toggleMenu({ button: at, label: t(name), row: name === "react", items: () => this.items((later, page) => later.menuItems(name, page)) });
+    if (at !== undefined)
+      this.toggleMenu({
+        button: at,
+        label: t(name),
+        row: name === "react",
+        items: () => this.items((later, page) => later.menuItems(name, page)),
+      });
   }
 
   private openTileMenu(key: string, name: string, button: HTMLElement): void {
-    this.toggleMenu({ button, label: t("optionsFor", { name }), items: () => this.items((later, page) => later.tileItems(key, page)) });
+    this.toggleMenu({
+      button,
+      label: t("optionsFor", { name }),
+      items: () => this.items((later, page) => later.tileItems(key, page)),
+    });
   }
 
   private items(of: (later: Later, page: MenuPage) => MenuItem[]): MenuItem[] {

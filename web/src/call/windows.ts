@@ -23,7 +23,9 @@ export class SmallWindow {
     onTabLeft(() => {
       if (this.isOpen) return;
       this.isAutomatic = true;
-      this.front()?.requestPictureInPicture().catch(() => {});
+      this.front()
+        ?.requestPictureInPicture()
+        .catch(() => {});
     });
   }
 

@@ -32,17 +32,35 @@ interface Device {
 /** The list, and one account below it. */
 export function AccountsTab({ api, say }: TabProps): JSX.Element {
   const [search, form] = useSearch({ label: t("userBegins"), button: t("find") }, say);
-  const list = useLongList(beginningWith<Account>(api, "accounts", ({ user }) => user, search.text), [search], say, Infinity);
+  const list = useLongList(
+    beginningWith<Account>(api, "accounts", ({ user }) => user, search.text),
+    [search],
+    say,
+    Infinity,
+  );
   const [open, setOpen] = useState<{ user: string; part: "logins" | "data" }>();
 
-  const set = (user: string, disabled: boolean) => () => api.ask("PATCH", `/v1/accounts/${encodeURIComponent(user)}/state`, { disabled }).then(list.reload);
+  const set = (user: string, disabled: boolean) => () =>
+    api.ask("PATCH", `/v1/accounts/${encodeURIComponent(user)}/state`, { disabled }).then(list.reload);
   const buttons = (account: Account) => (
     <>
-      <Action text={t("logins")} about={account.user} work={() => setOpen({ user: account.user, part: "logins" })} say={say} />
+      <Action
+        text={t("logins")}
+        about={account.user}
+        work={() => setOpen({ user: account.user, part: "logins" })}
+        say={say}
+      />
       {stateOf(account) === "disabled" ? (
         <Action text={t("enable")} about={account.user} work={set(account.user, false)} say={say} needs="moderator" />
       ) : (
-        <Action text={t("disable")} question={t("reallyDisable")} about={account.user} work={set(account.user, true)} say={say} needs="moderator" />
+        <Action
+          text={t("disable")}
+          question={t("reallyDisable")}
+          about={account.user}
+          work={set(account.user, true)}
+          say={say}
+          needs="moderator"
+        />
       )}
     </>
   );
@@ -51,7 +69,11 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
     stateColumn(t("state"), stateOf),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
     { cell: (account) => stateOf(account) !== "deleted" && buttons(account) },
-    { cell: ({ user }) => <Action text={t("personalData")} about={user} work={() => setOpen({ user, part: "data" })} say={say} /> },
+    {
+      cell: ({ user }) => (
+        <Action text={t("personalData")} about={user} work={() => setOpen({ user, part: "data" })} say={say} />
+      ),
+    },
   ];
   const shown = list.rows?.find(({ user }) => user === open?.user);
 
@@ -59,30 +81,67 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
   return (
     <section aria-label={t("accounts")}>
       {form}
-      <Table label={t("accounts")} columns={columns} rows={list.rows} rowKey={({ user }) => user} empty={empty} finds={false} />
+      <Table
+        label={t("accounts")}
+        columns={columns}
+        rows={list.rows}
+        rowKey={({ user }) => user}
+        empty={empty}
+        finds={false}
+      />
       {list.buttons}
       {open?.part === "logins" && <Logins key={open.user} api={api} say={say} user={open.user} />}
-      {open?.part === "data" && shown && <PersonalData key={shown.user} api={api} say={say} user={shown.user} isDeleted={stateOf(shown) === "deleted"} changed={list.reload} />}
+      {open?.part === "data" && shown && (
+        <PersonalData
+          key={shown.user}
+          api={api}
+          say={say}
+          user={shown.user}
+          isDeleted={stateOf(shown) === "deleted"}
+          changed={list.reload}
+        />
+      )}
     </section>
   );
 }
 
 function Logins({ api, say, user }: { api: Api; say: Say; user: string }): JSX.Element {
   const [known, reload] = usePolled(() => look(api, user), [user], say);
-  const end = (path: string) => () => api.ask("DELETE", `/v1/sessions${path}?as=${encodeURIComponent(user)}`).then(reload);
+  const end = (path: string) => () =>
+    api.ask("DELETE", `/v1/sessions${path}?as=${encodeURIComponent(user)}`).then(reload);
   const columns: Column<Device>[] = [
     { title: t("device"), value: ({ id }) => id },
     { title: t("platform"), value: ({ platform = "PLATFORM_WEB" }) => platform.replace("PLATFORM_", "").toLowerCase() },
     { title: t("name"), value: ({ name }) => name },
     timeColumn(t("since"), ({ since }) => since),
     timeColumn(t("lastRenewed"), ({ refreshedAt }) => refreshedAt),
-    { cell: ({ id, session }) => <Action text={t("end")} label={t("endLoginOf", { device: id })} work={end(`/${encodeURIComponent(session)}`)} say={say} needs="moderator" /> },
+    {
+      cell: ({ id, session }) => (
+        <Action
+          text={t("end")}
+          label={t("endLoginOf", { device: id })}
+          work={end(`/${encodeURIComponent(session)}`)}
+          say={say}
+          needs="moderator"
+        />
+      ),
+    },
   ];
 
   return (
-    <Detail title={user} buttons={<Action text={t("endLogins")} question={t("reallyEndAll")} work={end("")} say={say} needs="moderator" />} isChosen>
+    <Detail
+      title={user}
+      buttons={<Action text={t("endLogins")} question={t("reallyEndAll")} work={end("")} say={say} needs="moderator" />}
+      isChosen
+    >
       <p class="about">{known && facts(known.name || t("noName"), word(known.status))}</p>
-      <Table label={t("logins")} columns={columns} rows={known?.devices} rowKey={({ session }) => session} empty={t("nobodyLoggedIn")} />
+      <Table
+        label={t("logins")}
+        columns={columns}
+        rows={known?.devices}
+        rowKey={({ session }) => session}
+        empty={t("nobodyLoggedIn")}
+      />
     </Detail>
   );
 }

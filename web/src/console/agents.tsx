@@ -52,16 +52,33 @@ export function AgentsTab({ api, say }: TabProps): JSX.Element {
   return (
     <section aria-label={t("agents")}>
       <h2>{t("workers")}</h2>
-      <Table label={t("workers")} columns={workerColumns()} rows={agents && workers} rowKey={({ id }) => id} empty={t("noWorkers")} />
+      <Table
+        label={t("workers")}
+        columns={workerColumns()}
+        rows={agents && workers}
+        rowKey={({ id }) => id}
+        empty={t("noWorkers")}
+      />
       <h2>{jobs.length < jobCount ? t("someJobs", { some: jobs.length, all: jobCount }) : t("jobs")}</h2>
-      <Table label={t("jobs")} columns={jobColumns(workers)} rows={agents && jobs} rowKey={(job) => job.id ?? job.dispatchId} empty={t("noJobs")} />
+      <Table
+        label={t("jobs")}
+        columns={jobColumns(workers)}
+        rows={agents && jobs}
+        rowKey={(job) => job.id ?? job.dispatchId}
+        empty={t("noJobs")}
+      />
     </section>
   );
 }
 
 function workerColumns(): Column<Worker>[] {
   const percent = ({ load = 0 }: Worker) => Math.round(100 * load);
-  const load = (worker: Worker) => (worker.full ? <Mark look="bad">{t("percentFull", { value: percent(worker) })}</Mark> : t("percent", { value: percent(worker) }));
+  const load = (worker: Worker) =>
+    worker.full ? (
+      <Mark look="bad">{t("percentFull", { value: percent(worker) })}</Mark>
+    ) : (
+      t("percent", { value: percent(worker) })
+    );
 
   return [
     { title: t("worker"), value: ({ id }) => id },
@@ -77,7 +94,10 @@ function workerColumns(): Column<Worker>[] {
 
 function jobColumns(workers: Worker[]): Column<Job>[] {
   return [
-    { title: t("room"), value: ({ room, participant }) => (participant === undefined ? room : t("roomFor", { room, participant })) },
+    {
+      title: t("room"),
+      value: ({ room, participant }) => (participant === undefined ? room : t("roomFor", { room, participant })),
+    },
     { title: t("agent"), value: nameOf },
     stateColumn(t("state"), ({ state }) => state, { running: "good" }),
     timeColumn(t("since"), ({ since }) => since),

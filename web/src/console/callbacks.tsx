@@ -77,12 +77,22 @@ export function CallbacksTab({ api, say }: TabProps): JSX.Element {
   const change = (method: string, path: string) => () => api.ask(method, `/v1/callbacks/after/${path}`).then(reload);
   const afterButtons = ({ name, paused }: After) => (
     <>
-      {paused && <Action text={t("resume")} about={name} work={change("POST", `${name}/resume`)} say={say} needs="admin" />}
+      {paused && (
+        <Action text={t("resume")} about={name} work={change("POST", `${name}/resume`)} say={say} needs="admin" />
+      )}
       {testButton("after", name)}
-      <Action text={t("discard")} question={t("reallyDiscard")} about={name} work={change("DELETE", name)} say={say} needs="admin" />
+      <Action
+        text={t("discard")}
+        question={t("reallyDiscard")}
+        about={name}
+        work={change("DELETE", name)}
+        say={say}
+        needs="admin"
+      />
     </>
   );
-  const callsOf = (haveFailed: boolean) => numbered(status && calls.filter((call) => (call.outcome === "failed") === haveFailed));
+  const callsOf = (haveFailed: boolean) =>
+    numbered(status && calls.filter((call) => (call.outcome === "failed") === haveFailed));
 
   return (
     <section aria-label={t("callbacks")}>
@@ -96,15 +106,33 @@ export function CallbacksTab({ api, say }: TabProps): JSX.Element {
         />
       </Detail>
       <Detail title={t("afterEvent")}>
-        <Table label={t("afterCallbacks")} columns={[...afterColumns(), { cell: afterButtons }]} rows={status && after} rowKey={({ name }) => name} empty={t("noAddress", { table: "[[callbacks.after]]" })} />
+        <Table
+          label={t("afterCallbacks")}
+          columns={[...afterColumns(), { cell: afterButtons }]}
+          rows={status && after}
+          rowKey={({ name }) => name}
+          empty={t("noAddress", { table: "[[callbacks.after]]" })}
+        />
       </Detail>
       <p role="status">{tested}</p>
       {silentNodes.length > 0 && <p>{t("noReportFrom", { nodes: listed(silentNodes) })}</p>}
       <Detail title={t("failedCalls")}>
-        <Table label={t("failedCalls")} columns={callColumns(t("cause"), ({ cause }) => cause)} rows={callsOf(true)} rowKey={({ place }) => place} empty={t("noneFailed")} />
+        <Table
+          label={t("failedCalls")}
+          columns={callColumns(t("cause"), ({ cause }) => cause)}
+          rows={callsOf(true)}
+          rowKey={({ place }) => place}
+          empty={t("noneFailed")}
+        />
       </Detail>
       <Detail title={t("answeredCalls")}>
-        <Table label={t("answeredCalls")} columns={callColumns(t("outcome"), outcome)} rows={callsOf(false)} rowKey={({ place }) => place} empty={t("noCalls")} />
+        <Table
+          label={t("answeredCalls")}
+          columns={callColumns(t("outcome"), outcome)}
+          rows={callsOf(false)}
+          rowKey={({ place }) => place}
+          empty={t("noCalls")}
+        />
       </Detail>
     </section>
   );
@@ -121,7 +149,8 @@ function addressColumn(): Column<Before | After> {
 }
 
 function beforeColumns(): Column<Before>[] {
-  const state = ({ breaker, onFailure }: Before) => (breaker === "closed" ? "asking" : onFailure === "open" ? "all_pass" : "all_refused");
+  const state = ({ breaker, onFailure }: Before) =>
+    breaker === "closed" ? "asking" : onFailure === "open" ? "all_pass" : "all_refused";
   return [
     addressColumn(),
     { title: t("kinds"), value: ({ kinds }) => kinds.join(", ") },
@@ -135,7 +164,11 @@ function beforeColumns(): Column<Before>[] {
 }
 
 function afterColumns(): Column<After>[] {
-  const named = ({ events }: After) => <span title={events.join(", ")}>{events.length > EVENTS_NAMED_MAX ? t("kindCount", { count: events.length }) : events.join(", ")}</span>;
+  const named = ({ events }: After) => (
+    <span title={events.join(", ")}>
+      {events.length > EVENTS_NAMED_MAX ? t("kindCount", { count: events.length }) : events.join(", ")}
+    </span>
+  );
   return [
     addressColumn(),
     { title: t("events"), value: ({ events }) => events.join(", "), cell: named },
@@ -150,11 +183,19 @@ function afterColumns(): Column<After>[] {
 
 function callColumns(lastTitle: string, last: (call: Call) => string | undefined): Column<Call & { place: string }>[] {
   return [
-    shownColumn(t("time"), ({ at }) => Number(at), (at) => new Date(at).toLocaleString(locale(), { dateStyle: "short", timeStyle: "medium" })),
+    shownColumn(
+      t("time"),
+      ({ at }) => Number(at),
+      (at) => new Date(at).toLocaleString(locale(), { dateStyle: "short", timeStyle: "medium" }),
+    ),
     { title: t("address"), value: ({ name }) => name },
     countColumn(t("node"), ({ node }) => node),
     { title: t("request"), value: ({ event, count }) => (count === undefined ? event : t("eventCount", { count })) },
-    shownColumn(t("took"), ({ durationMs = 0 }) => durationMs, (ms) => amount(ms, "millisecond")),
+    shownColumn(
+      t("took"),
+      ({ durationMs = 0 }) => durationMs,
+      (ms) => amount(ms, "millisecond"),
+    ),
     proseColumn(lastTitle, last),
   ];
 }

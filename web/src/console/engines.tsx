@@ -16,9 +16,22 @@ export function Engines({ nodes }: { nodes: NodeState[] }): JSX.Element | null {
     { title: t("node"), value: ({ node }) => node },
     engineColumn("ffmpeg", "FFmpeg", t("ffmpegHint")),
     ...ENGINES.map((name) => engineColumn(name, t(`${name}Engine`), t(`${name}EngineHint`))),
-    { title: t("addEngines"), value: installCommand, cell: (node) => installCommand(node) && <code dir="ltr">{installCommand(node)}</code> },
+    {
+      title: t("addEngines"),
+      value: installCommand,
+      cell: (node) => installCommand(node) && <code dir="ltr">{installCommand(node)}</code>,
+    },
   ];
-  return <Table label={t("engines")} columns={columns} rows={nodes} rowKey={({ node }) => String(node)} empty="" finds={false} />;
+  return (
+    <Table
+      label={t("engines")}
+      columns={columns}
+      rows={nodes}
+      rowKey={({ node }) => String(node)}
+      empty=""
+      finds={false}
+    />
+  );
 }
 
 function engineColumn(name: string, title: string, hint: string): Column<NodeState> {
@@ -29,13 +42,21 @@ function engineColumn(name: string, title: string, hint: string): Column<NodeSta
 function engineCell(engine: EngineStatus | undefined): JSX.Element {
   switch (engine?.state) {
     case "installed":
-      return <><Mark look="good">{t("engineInstalled")}</Mark> <bdi>{engine.detail}</bdi></>;
+      return (
+        <>
+          <Mark look="good">{t("engineInstalled")}</Mark> <bdi>{engine.detail}</bdi>
+        </>
+      );
     case "server":
       return <Mark look="good">{t("engineServer")}</Mark>;
     case "missing":
       return <Mark>{t("engineMissing")}</Mark>;
     case "unusable":
-      return <><Mark look="bad">{t("engineUnusable")}</Mark> <bdi>{engine.detail}</bdi></>;
+      return (
+        <>
+          <Mark look="bad">{t("engineUnusable")}</Mark> <bdi>{engine.detail}</bdi>
+        </>
+      );
     default:
       return <Mark>{t("engineUnknown")}</Mark>;
   }

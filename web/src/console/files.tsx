@@ -55,8 +55,18 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
   const [search, form] = useSearch({ label: t("ownerOfFiles"), placeholder: t("ownerOrAll"), button: t("show") }, say);
   const user = search.text;
   const [status, reloadStatus] = usePolled(() => api.get<Status>("/v1/files/status"), [], say, EVERY_MS);
-  const [used, reloadUsed] = usePolled(async () => (user === "" ? undefined : api.get<Usage>(withQuery("/v1/files/usage", { user }))), [search], say, Infinity);
-  const list = useLongList((after) => readPage<FileInfo>(api, withQuery("/v1/files", { user, after, limit: MORE_ROWS }), "files"), [search], say, Infinity);
+  const [used, reloadUsed] = usePolled(
+    async () => (user === "" ? undefined : api.get<Usage>(withQuery("/v1/files/usage", { user }))),
+    [search],
+    say,
+    Infinity,
+  );
+  const list = useLongList(
+    (after) => readPage<FileInfo>(api, withQuery("/v1/files", { user, after, limit: MORE_ROWS }), "files"),
+    [search],
+    say,
+    Infinity,
+  );
   const [tested, setTested] = useState("");
 
   const reload = () => Promise.all([reloadStatus(), reloadUsed(), list.reload()]);
@@ -67,13 +77,27 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
   };
   const nameOf = ({ name, id }: FileInfo) => name ?? id;
   const columns: Column<FileInfo>[] = [
-    { title: t("name"), value: nameOf, cell: (file) => <Short text={nameOf(file)} href={file.url && fileLink(api.url(""), file.url)} isExternal /> },
+    {
+      title: t("name"),
+      value: nameOf,
+      cell: (file) => <Short text={nameOf(file)} href={file.url && fileLink(api.url(""), file.url)} isExternal />,
+    },
     { title: t("owner"), value: ({ owner }) => owner ?? t("backEnd") },
     sizeColumn(t("size"), (file) => file.bytes),
     timeColumn(t("uploaded"), ({ createdAt }) => createdAt),
     { title: t("where"), value: where },
     { title: t("state"), value: stateOf, cell: stateMark },
-    { cell: (file) => <Action text={t("delete")} question={t("reallyDelete")} about={nameOf(file)} work={() => api.ask("DELETE", `/v1/files/${file.id}`).then(reload)} say={say} /> },
+    {
+      cell: (file) => (
+        <Action
+          text={t("delete")}
+          question={t("reallyDelete")}
+          about={nameOf(file)}
+          work={() => api.ask("DELETE", `/v1/files/${file.id}`).then(reload)}
+          say={say}
+        />
+      ),
+    },
   ];
 
   return (
@@ -83,15 +107,33 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
         <Action text={t("uploadTest")} work={test} say={say} needs="admin" />
       </header>
       <p class="about">{status && storageText(status)}</p>
-      <p class="about" role="status">{tested}</p>
-      <Table label={t("disks")} columns={diskColumns(status?.usage)} rows={status && (status.nodes ?? [])} rowKey={({ node }) => String(node)} empty={t("noNodeAnswers")} />
+      <p class="about" role="status">
+        {tested}
+      </p>
+      <Table
+        label={t("disks")}
+        columns={diskColumns(status?.usage)}
+        rows={status && (status.nodes ?? [])}
+        rowKey={({ node }) => String(node)}
+        empty={t("noNodeAnswers")}
+      />
       <h2>{t("newestFiles")}</h2>
       {form}
-      {used && <p class="about"><bdi>{user}</bdi>: {summary(used)} {t("quota", { size: size(used.quotaBytes) })}</p>}
+      {used && (
+        <p class="about">
+          <bdi>{user}</bdi>: {summary(used)} {t("quota", { size: size(used.quotaBytes) })}
+        </p>
+      )}
       <Table label={t("files")} columns={columns} rows={list.rows} rowKey={({ id }) => id} empty={t("noFiles")} />
       {list.buttons}
       <h2>{t("latestFailures")}</h2>
-      <Table label={t("failedFiles")} columns={failureColumns()} rows={numbered(status && (status.failures ?? []))} rowKey={({ place }) => place} empty={t("noneFailed")} />
+      <Table
+        label={t("failedFiles")}
+        columns={failureColumns()}
+        rows={numbered(status && (status.failures ?? []))}
+        rowKey={({ place }) => place}
+        empty={t("noneFailed")}
+      />
     </section>
   );
 }
@@ -99,7 +141,12 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
 /** Takes a file all the way: upload, storage, signed link. Nothing holds it, so it expires. */
 async function uploadTest(api: Api): Promise<FileInfo> {
   const text = `A test from the console at ${new Date().toISOString()}.\n`;
-  const headers = { "tus-resumable": "1.0.0", "upload-length": `${text.length}`, "upload-metadata": `filename ${btoa(TEST_NAME)}`, "content-type": "application/offset+octet-stream" };
+  const headers = {
+    "tus-resumable": "1.0.0",
+    "upload-length": `${text.length}`,
+    "upload-metadata": `filename ${btoa(TEST_NAME)}`,
+    "content-type": "application/offset+octet-stream",
+  };
   const created = await api.raw("POST", "/v1/uploads", headers, new Blob([text]));
   const file = await api.get<FileInfo>(`/v1/files/${created.headers.get("location")?.split("/").pop() ?? ""}`);
 
@@ -109,7 +156,8 @@ async function uploadTest(api: Api): Promise<FileInfo> {
 }
 
 function diskColumns(usage: Usage | undefined): Column<Disk>[] {
-  const state = ({ freeBytes }: Disk) => (Number(freeBytes ?? 0) > Number(usage?.fileBytesMax ?? 0) ? "has_room" : "full");
+  const state = ({ freeBytes }: Disk) =>
+    Number(freeBytes ?? 0) > Number(usage?.fileBytesMax ?? 0) ? "has_room" : "full";
   return [
     countColumn(t("node"), ({ node }) => node),
     stateColumn(t("state"), state, { has_room: "good", full: "bad" }),
@@ -138,7 +186,10 @@ function size(value: string | undefined): string {
 
 function storageText({ usage = {}, bucket }: Status): string {
   const place = bucket === undefined ? t("filesToDisks") : t("filesToBucket", { bucket });
-  const limits = usage.fileBytesMax === undefined ? t("uploadsOff") : t("fileLimits", { file: size(usage.fileBytesMax), account: size(usage.quotaBytes) });
+  const limits =
+    usage.fileBytesMax === undefined
+      ? t("uploadsOff")
+      : t("fileLimits", { file: size(usage.fileBytesMax), account: size(usage.quotaBytes) });
   return [summary(usage), place, limits].join(" ");
 }
 
@@ -157,5 +208,9 @@ function stateOf({ complete, references = 0 }: FileInfo): string {
 
 function stateMark(file: FileInfo): JSX.Element {
   if (file.complete && file.references) return <Mark look="good">{stateOf(file)}</Mark>;
-  return <span title={file.expiresAt && t("deletedAtTime", { time: time(file.expiresAt) })}><Mark>{stateOf(file)}</Mark></span>;
+  return (
+    <span title={file.expiresAt && t("deletedAtTime", { time: time(file.expiresAt) })}>
+      <Mark>{stateOf(file)}</Mark>
+    </span>
+  );
 }

@@ -32,7 +32,12 @@ interface Member {
 /** The list, and one group below it. */
 export function GroupsTab({ api, say }: TabProps): JSX.Element {
   const [search, form] = useSearch({ label: t("groupBegins"), button: t("find") }, say);
-  const list = useLongList(beginningWith<Group>(api, "groups", ({ id }) => id, search.text), [search], say, Infinity);
+  const list = useLongList(
+    beginningWith<Group>(api, "groups", ({ id }) => id, search.text),
+    [search],
+    say,
+    Infinity,
+  );
   const [open, setOpen] = useState<string>();
   const columns: Column<Group>[] = [
     { title: t("group"), value: ({ id }) => id },
@@ -40,7 +45,14 @@ export function GroupsTab({ api, say }: TabProps): JSX.Element {
     { title: t("kind"), value: ({ kind = "private" }) => word(kind.replace("GROUP_KIND_", "")) },
     { title: t("owner"), value: ({ owner }) => owner },
     timeColumn(t("since"), ({ createdAt }) => createdAt),
-    { cell: ({ id, dismissed }) => (dismissed ? <StateMark state="dismissed" /> : <Action text={t("members")} about={id} work={() => setOpen(id)} say={say} />) },
+    {
+      cell: ({ id, dismissed }) =>
+        dismissed ? (
+          <StateMark state="dismissed" />
+        ) : (
+          <Action text={t("members")} about={id} work={() => setOpen(id)} say={say} />
+        ),
+    },
   ];
   const dismissed = () => {
     setOpen(undefined);
@@ -51,39 +63,112 @@ export function GroupsTab({ api, say }: TabProps): JSX.Element {
   return (
     <section aria-label={t("groups")}>
       {form}
-      <Table label={t("groups")} columns={columns} rows={list.rows} rowKey={({ id }) => id} empty={empty} finds={false} />
+      <Table
+        label={t("groups")}
+        columns={columns}
+        rows={list.rows}
+        rowKey={({ id }) => id}
+        empty={empty}
+        finds={false}
+      />
       {list.buttons}
       {open !== undefined && <Members key={open} api={api} say={say} id={open} dismissed={dismissed} />}
     </section>
   );
 }
 
-function Members({ api, say, id, dismissed }: { api: Api; say: Say; id: string; dismissed: () => Promise<void> }): JSX.Element {
+function Members({
+  api,
+  say,
+  id,
+  dismissed,
+}: {
+  api: Api;
+  say: Say;
+  id: string;
+  dismissed: () => Promise<void>;
+}): JSX.Element {
   const path = `/v1/groups/${encodeURIComponent(id)}`;
   const [group, reloadGroup] = usePolled(() => api.get<Group>(path), [id], say, Infinity);
-  const list = useLongList((after) => readPage<Member>(api, withQuery(`${path}/members`, { limit: MORE_ROWS, after }), "members"), [id], say, Infinity);
+  const list = useLongList(
+    (after) => readPage<Member>(api, withQuery(`${path}/members`, { limit: MORE_ROWS, after }), "members"),
+    [id],
+    say,
+    Infinity,
+  );
 
   const remove = async (user: string): Promise<void> => {
-    const { failed = [] } = await api.ask<{ failed?: { message?: string; code?: number }[] }>("POST", `${path}/members/remove`, { users: [user] });
+    const { failed = [] } = await api.ask<{ failed?: { message?: string; code?: number }[] }>(
+      "POST",
+      `${path}/members/remove`,
+      { users: [user] },
+    );
     const [refused] = failed;
-    if (refused !== undefined) throw new Refusal(409, String(refused.code), refused.message ?? t("wasRefused"), t("loadMembersAgain"));
+    if (refused !== undefined)
+      throw new Refusal(409, String(refused.code), refused.message ?? t("wasRefused"), t("loadMembersAgain"));
     await Promise.all([reloadGroup(), list.reload()]);
   };
   const [swept, setSwept] = useState<string>();
-  const removeMessages = (user: string) => api.ask("DELETE", `${path}/members/${encodeURIComponent(user)}/messages`).then(() => setSwept(user));
+  const removeMessages = (user: string) =>
+    api.ask("DELETE", `${path}/members/${encodeURIComponent(user)}/messages`).then(() => setSwept(user));
   const columns: Column<Member>[] = [
     { title: t("user"), value: ({ user }) => user },
     { title: t("role"), value: ({ role = "member" }) => word(role.replace("ROLE_", "")) },
     timeColumn(t("since"), ({ joinedAt }) => joinedAt),
-    { cell: ({ user, role }) => role !== "ROLE_OWNER" && <Action text={t("remove")} question={t("reallyRemove")} about={user} work={() => remove(user)} say={say} needs="moderator" /> },
-    { cell: ({ user }) => <Action text={t("removeMessages")} question={t("reallyRemoveMessages")} about={user} work={() => removeMessages(user)} say={say} needs="moderator" /> },
+    {
+      cell: ({ user, role }) =>
+        role !== "ROLE_OWNER" && (
+          <Action
+            text={t("remove")}
+            question={t("reallyRemove")}
+            about={user}
+            work={() => remove(user)}
+            say={say}
+            needs="moderator"
+          />
+        ),
+    },
+    {
+      cell: ({ user }) => (
+        <Action
+          text={t("removeMessages")}
+          question={t("reallyRemoveMessages")}
+          about={user}
+          work={() => removeMessages(user)}
+          say={say}
+          needs="moderator"
+        />
+      ),
+    },
   ];
 
-  const dismiss = <Action text={t("dismissGroup")} question={t("reallyDismiss")} work={() => api.ask("DELETE", path).then(dismissed)} say={say} needs="moderator" />;
+  const dismiss = (
+    <Action
+      text={t("dismissGroup")}
+      question={t("reallyDismiss")}
+      work={() => api.ask("DELETE", path).then(dismissed)}
+      say={say}
+      needs="moderator"
+    />
+  );
   return (
-    <Detail title={facts(group?.name || id, group && t("memberCount", { count: group.members ?? 0 }))} buttons={dismiss} isChosen>
-      <Table label={t("members")} columns={columns} rows={list.rows} rowKey={({ user }) => user} empty={t("nobodyIn")} />
-      {swept !== undefined && <p class="about" role="status">{facts(swept, t("removalBegun"))}</p>}
+    <Detail
+      title={facts(group?.name || id, group && t("memberCount", { count: group.members ?? 0 }))}
+      buttons={dismiss}
+      isChosen
+    >
+      <Table
+        label={t("members")}
+        columns={columns}
+        rows={list.rows}
+        rowKey={({ user }) => user}
+        empty={t("nobodyIn")}
+      />
+      {swept !== undefined && (
+        <p class="about" role="status">
+          {facts(swept, t("removalBegun"))}
+        </p>
+      )}
       {list.buttons}
     </Detail>
   );

@@ -36,35 +36,89 @@ export function LibraryTab(props: TabProps): JSX.Element {
   const [filters, setFilters] = useState<Filters>({});
   return (
     <section aria-label={t("library")}>
-      {props.path === "" ? <AllAssets {...props} filters={filters} search={setFilters} /> : <AssetView key={props.path} {...props} />}
+      {props.path === "" ? (
+        <AllAssets {...props} filters={filters} search={setFilters} />
+      ) : (
+        <AssetView key={props.path} {...props} />
+      )}
     </section>
   );
 }
 
-function AllAssets({ api, say, filters, search }: TabProps & { filters: Filters; search: (filters: Filters) => void }): JSX.Element {
+function AllAssets({
+  api,
+  say,
+  filters,
+  search,
+}: TabProps & { filters: Filters; search: (filters: Filters) => void }): JSX.Element {
   const list = usePager<Asset>(api, say, "/v1/assets", "assets", filters);
   const [keys] = usePolled(async () => (await api.get<{ keys: KeyUsage[] }>("/v1/library/usage")).keys, [], say);
   const categories = useCategories(api, say);
   const sum = (name: "bytes" | "duration") => keys?.reduce((total, key) => total + key[name], 0) ?? 0;
-  const orders: [string, string][] = [["-createdAt", t("newestFirst")], ["createdAt", t("oldestFirst")], ["name", t("byName")], ["-duration", t("longestFirst")], ["-bytes", t("largestFirst")]];
+  const orders: [string, string][] = [
+    ["-createdAt", t("newestFirst")],
+    ["createdAt", t("oldestFirst")],
+    ["name", t("byName")],
+    ["-duration", t("longestFirst")],
+    ["-bytes", t("largestFirst")],
+  ];
 
   return (
     <>
       {hasRole("admin") && <Intake api={api} say={say} fetched={list.reload} />}
-      <Form action={t("search")} work={(value) => search(Object.fromEntries(FILTERS.map((name) => [name, value(name)])))} say={say}>
-        <Field label={t("words")}><input name="query" type="search" dir="auto" defaultValue={filters.query} /></Field>
-        <Field label={t("tag")}><input name="tag" defaultValue={filters.tag} /></Field>
-        <Field label={t("category")}><select name="category" onChange={submitOnChange}>{categoryOptions(categories[0], t("all"), filters.category)}</select></Field>
+      <Form
+        action={t("search")}
+        work={(value) => search(Object.fromEntries(FILTERS.map((name) => [name, value(name)])))}
+        say={say}
+      >
+        <Field label={t("words")}>
+          <input name="query" type="search" dir="auto" defaultValue={filters.query} />
+        </Field>
+        <Field label={t("tag")}>
+          <input name="tag" defaultValue={filters.tag} />
+        </Field>
+        <Field label={t("category")}>
+          <select name="category" onChange={submitOnChange}>
+            {categoryOptions(categories[0], t("all"), filters.category)}
+          </select>
+        </Field>
         <ReviewFilter all={t("all")} chosen={filters.review} />
-        <Field label={t("dayUtc")}><input name="day" type="date" defaultValue={filters.day} onChange={submitOnChange} /></Field>
-        <Field label={t("order")}><select name="sort" onChange={submitOnChange}>{options(orders, filters.sort)}</select></Field>
+        <Field label={t("dayUtc")}>
+          <input name="day" type="date" defaultValue={filters.day} onChange={submitOnChange} />
+        </Field>
+        <Field label={t("order")}>
+          <select name="sort" onChange={submitOnChange}>
+            {options(orders, filters.sort)}
+          </select>
+        </Field>
       </Form>
-      <p class="about" role="status">{list.rows && t("assetCount", { count: list.total ?? 0 })}</p>
-      <Table label={t("assets")} columns={assetColumns()} rows={list.rows} rowKey={({ id }) => id} empty={t("noAssets")} finds={false} />
+      <p class="about" role="status">
+        {list.rows && t("assetCount", { count: list.total ?? 0 })}
+      </p>
+      <Table
+        label={t("assets")}
+        columns={assetColumns()}
+        rows={list.rows}
+        rowKey={({ id }) => id}
+        empty={t("noAssets")}
+        finds={false}
+      />
       {list.buttons}
-      <Drawer title={t("categories")}><Categories api={api} say={say} polled={categories} /></Drawer>
-      <Drawer title={t("plays")}><Statistics api={api} say={say} /></Drawer>
-      <Drawer title={t("usageByKey")}><Table label={t("usageByKey")} columns={usageColumns()} rows={keys} rowKey={({ key }) => key} empty={t("nothingStored")} /></Drawer>
+      <Drawer title={t("categories")}>
+        <Categories api={api} say={say} polled={categories} />
+      </Drawer>
+      <Drawer title={t("plays")}>
+        <Statistics api={api} say={say} />
+      </Drawer>
+      <Drawer title={t("usageByKey")}>
+        <Table
+          label={t("usageByKey")}
+          columns={usageColumns()}
+          rows={keys}
+          rowKey={({ key }) => key}
+          empty={t("nothingStored")}
+        />
+      </Drawer>
       <p class="about">{keys && t("libraryHolds", { duration: clock(sum("duration")), size: bytes(sum("bytes")) })}</p>
     </>
   );
@@ -72,7 +126,11 @@ function AllAssets({ api, say, filters, search }: TabProps & { filters: Filters;
 
 function assetColumns(): Column<Asset>[] {
   return [
-    shortColumn(t("name"), ({ id, name }) => name || id, ({ id }) => `#library/${id}`),
+    shortColumn(
+      t("name"),
+      ({ id, name }) => name || id,
+      ({ id }) => `#library/${id}`,
+    ),
     progressColumn(),
     reviewColumn(),
     shownColumn(t("duration"), ({ info }) => info?.duration || undefined, clock),

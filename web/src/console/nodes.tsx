@@ -24,25 +24,48 @@ export function NodesTab(props: TabProps): JSX.Element {
   const [state] = usePolled(() => look(props.api, links), [], props.say);
   const nodes = state?.nodes ?? [];
   const isMember = ({ to }: Link) => nodes.some(({ node }) => node === to);
-  const linkRows = nodes.filter((one) => one.state === "up").flatMap(({ node }) => (links.get(node) ?? []).filter(isMember).map((link) => ({ ...link, from: node })));
+  const linkRows = nodes
+    .filter((one) => one.state === "up")
+    .flatMap(({ node }) => (links.get(node) ?? []).filter(isMember).map((link) => ({ ...link, from: node })));
 
   return (
     <section aria-label={t("section")}>
       {nodes.some((one) => one.state === "linked") && <p class="alarm">{t("notFromHereAdvice")}</p>}
-      <Table label={t("nodes")} columns={nodeColumns(nodes)} rows={state?.nodes} rowKey={({ node }) => String(node)} empty={t("noNodes")} />
+      <Table
+        label={t("nodes")}
+        columns={nodeColumns(nodes)}
+        rows={state?.nodes}
+        rowKey={({ node }) => String(node)}
+        empty={t("noNodes")}
+      />
       <FigureCharts {...props} measures={measures()} />
       {state !== undefined && state.collections.length > 0 && (
-        <Table label={t("stored")} columns={storedColumns()} rows={state.collections} rowKey={({ collection }) => collection} empty="" />
+        <Table
+          label={t("stored")}
+          columns={storedColumns()}
+          rows={state.collections}
+          rowKey={({ collection }) => collection}
+          empty=""
+        />
       )}
       <Engines nodes={nodes} />
-      {nodes.length > 1 && <Table label={t("links")} columns={linkColumns()} rows={linkRows} rowKey={({ from, to }) => `${from}-${to}`} empty={t("noLinks")} />}
+      {nodes.length > 1 && (
+        <Table
+          label={t("links")}
+          columns={linkColumns()}
+          rows={linkRows}
+          rowKey={({ from, to }) => `${from}-${to}`}
+          empty={t("noLinks")}
+        />
+      )}
     </section>
   );
 }
 
 /** Asks every node for its status, and brings `links` up to date. */
 async function look(api: Api, links: Links): Promise<ClusterState | undefined> {
-  const readMetrics = async (node: number, text: Promise<string>) => links.set(node, readLinks(await text, Date.now(), links.get(node)));
+  const readMetrics = async (node: number, text: Promise<string>) =>
+    links.set(node, readLinks(await text, Date.now(), links.get(node)));
   const first = await api.get<Status>("/v1/nodes");
 
   // This page's own node may be known by an address that only other nodes reach.
@@ -52,19 +75,36 @@ async function look(api: Api, links: Links): Promise<ClusterState | undefined> {
     await readMetrics(status.node, api.of<string>(base, "/metrics")).catch(() => {});
     return status;
   };
-  const [answers] = await Promise.all([Promise.allSettled(bases.map(ask)), readMetrics(first.node, api.get<string>("/metrics")).catch(() => {})]);
+  const [answers] = await Promise.all([
+    Promise.allSettled(bases.map(ask)),
+    readMetrics(first.node, api.get<string>("/metrics")).catch(() => {}),
+  ]);
   return clusterState([first, ...answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []))]);
 }
 
 function nodeColumns(nodes: NodeState[]): Column<NodeState>[] {
   const role = (node: NodeState) => t(roleOf(node));
-  const state = (node: NodeState) => t(node.state === "up" ? "up" : node.state === "linked" ? "notFromHere" : "notReachable");
+  const state = (node: NodeState) =>
+    t(node.state === "up" ? "up" : node.state === "linked" ? "notFromHere" : "notReachable");
   const looks = { up: "good", linked: "neutral", gone: "bad" } as const;
   const region: Column<NodeState> = { title: t("region"), value: (node) => node.region ?? undefined };
 
   return [
-    { title: t("node"), value: ({ node }) => node, cell: ({ node }) => <span class="node-name" style={{ "--hue": String(hueOf(node)) }}>{node}</span> },
-    { title: t("role"), hint: t("roleHint"), value: role, cell: (node) => <Mark look={node.leads ? "good" : "neutral"}>{role(node)}</Mark> },
+    {
+      title: t("node"),
+      value: ({ node }) => node,
+      cell: ({ node }) => (
+        <span class="node-name" style={{ "--hue": String(hueOf(node)) }}>
+          {node}
+        </span>
+      ),
+    },
+    {
+      title: t("role"),
+      hint: t("roleHint"),
+      value: role,
+      cell: (node) => <Mark look={node.leads ? "good" : "neutral"}>{role(node)}</Mark>,
+    },
     { title: t("state"), value: state, cell: (node) => <Mark look={looks[node.state]}>{state(node)}</Mark> },
     ...(nodes.some((node) => node.region) ? [region] : []),
     { title: t("lastChange"), hint: t("lastChangeHint"), value: ({ applied }) => applied },
@@ -101,9 +141,21 @@ function linkColumns(): Column<Link & { from: number }>[] {
     { title: t("link"), value: ({ from, to }) => `${from} → ${to}` },
     { title: t("state"), value: state, cell: (link) => <Mark look={link.up ? "good" : "bad"}>{state(link)}</Mark> },
     shownColumn(t("sent"), (link) => link.bytes, bytes),
-    shownColumn(t("bitrate"), whileUp(({ recent }) => recent?.bitsPerSecond), megabits),
-    shownColumn(t("loss"), whileUp(({ recent }) => recent?.loss), (share) => amount(share * 100, "percent")),
-    shownColumn(t("roundTrip"), whileUp(({ roundTripS }) => roundTripS), (seconds) => amount(seconds * 1_000, "millisecond")),
+    shownColumn(
+      t("bitrate"),
+      whileUp(({ recent }) => recent?.bitsPerSecond),
+      megabits,
+    ),
+    shownColumn(
+      t("loss"),
+      whileUp(({ recent }) => recent?.loss),
+      (share) => amount(share * 100, "percent"),
+    ),
+    shownColumn(
+      t("roundTrip"),
+      whileUp(({ roundTripS }) => roundTripS),
+      (seconds) => amount(seconds * 1_000, "millisecond"),
+    ),
     { title: t("shed"), hint: t("shedHint"), value: whileUp(({ shed }) => shed) },
   ];
 }
@@ -113,8 +165,20 @@ function measures(): Measure[] {
     { name: "connections", title: t("connections"), hint: t("connectionsHint"), together: "sum", format: short },
     { name: "sentBitsPerSecond", title: t("mediaSent"), hint: t("mediaSentHint"), together: "sum", format: megabits },
     { name: "memoryBytes", title: t("memory"), hint: t("memoryHint"), together: "max", format: bytes },
-    { name: "writeMs", title: t("writeTime"), hint: t("writeTimeHint"), together: "max", format: (value) => amount(value, "millisecond") },
-    { name: "logSyncsPerSecond", title: t("logSyncs"), hint: t("logSyncsHint"), together: "max", format: (value) => t("perSecond", { value: short(value) }) },
+    {
+      name: "writeMs",
+      title: t("writeTime"),
+      hint: t("writeTimeHint"),
+      together: "max",
+      format: (value) => amount(value, "millisecond"),
+    },
+    {
+      name: "logSyncsPerSecond",
+      title: t("logSyncs"),
+      hint: t("logSyncsHint"),
+      together: "max",
+      format: (value) => t("perSecond", { value: short(value) }),
+    },
     { name: "changesBehind", title: t("changesBehind"), hint: t("changesBehindHint"), together: "max", format: short },
   ];
 }

@@ -11,12 +11,36 @@ export function OverviewTab(props: TabProps): JSX.Element {
   const percent = (value: number) => amount(value, "percent");
   const measures: Measure[] = [
     { name: "participants", title: t("participants"), hint: t("participantsHint"), together: "sum", format: short },
-    { name: "failedJoinsPerMinute", title: t("failedJoins"), hint: t("failedJoinsHint"), together: "sum", format: perMinute },
-    { name: "reconnectsPerMinute", title: t("reconnects"), hint: t("reconnectsHint"), together: "sum", format: perMinute },
+    {
+      name: "failedJoinsPerMinute",
+      title: t("failedJoins"),
+      hint: t("failedJoinsHint"),
+      together: "sum",
+      format: perMinute,
+    },
+    {
+      name: "reconnectsPerMinute",
+      title: t("reconnects"),
+      hint: t("reconnectsHint"),
+      together: "sum",
+      format: perMinute,
+    },
     { name: "lossPercent", title: t("lostPackets"), hint: t("lostPacketsHint"), together: "max", format: percent },
-    { name: "roundTripMs", title: t("delay"), hint: t("delayHint"), together: "max", format: (value) => amount(value, "millisecond") },
+    {
+      name: "roundTripMs",
+      title: t("delay"),
+      hint: t("delayHint"),
+      together: "max",
+      format: (value) => amount(value, "millisecond"),
+    },
     { name: "viewers", title: t("viewers"), hint: t("viewersHint"), together: "sum", format: short },
-    { name: "messagesPerMinute", title: t("chatMessages"), hint: t("chatMessagesHint"), together: "max", format: perMinute },
+    {
+      name: "messagesPerMinute",
+      title: t("chatMessages"),
+      hint: t("chatMessagesHint"),
+      together: "max",
+      format: perMinute,
+    },
     { name: "cpuPercent", title: t("cpu"), hint: t("cpuHint"), together: "max", format: percent },
     { name: "diskPercent", title: t("disk"), hint: t("diskHint"), together: "max", format: percent },
   ];

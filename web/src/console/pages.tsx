@@ -25,13 +25,27 @@ export function PagesTab({ api, say }: TabProps): JSX.Element {
   const list = usePager<PageRecording>(api, say, "/v1/pages", "pages");
   const record = async (value: (name: string) => string) => {
     const [width, height] = value("size").split("×").map(Number);
-    await api.ask("POST", "/v1/pages", { url: value("url"), width, height, manualStart: value("begin") !== "", maxDuration: 60 * Number(value("minutes")) });
+    await api.ask("POST", "/v1/pages", {
+      url: value("url"),
+      width,
+      height,
+      manualStart: value("begin") !== "",
+      maxDuration: 60 * Number(value("minutes")),
+    });
     await list.reload();
   };
 
   const buttons = ({ id, url, state }: PageRecording) => {
     const offer = (text: string, action: string, states: string[], question?: string) =>
-      states.includes(state) && <Action text={text} question={question} about={url} work={() => api.ask("POST", `/v1/pages/${id}/${action}`).then(list.reload)} say={say} />;
+      states.includes(state) && (
+        <Action
+          text={text}
+          question={question}
+          about={url}
+          work={() => api.ask("POST", `/v1/pages/${id}/${action}`).then(list.reload)}
+          say={say}
+        />
+      );
     return (
       <>
         {offer(t("pause"), "pause", ["recording"])}
@@ -61,21 +75,48 @@ export function PagesTab({ api, say }: TabProps): JSX.Element {
   return (
     <section aria-label={t("pages")}>
       <Form action={t("record")} work={record} say={say}>
-        <Field label={t("webPage")}><input name="url" type="url" required placeholder="https://…" dir="auto" /></Field>
-        <Field label={t("size")}><select name="size">{options(SIZES.map((size) => [size, size]))}</select></Field>
-        <Field label={t("begin")}><select name="begin">{options([["", t("whenLoaded")], ["manual", t("atSignal")]])}</select></Field>
-        <Field label={t("minutesAtMost")}><input name="minutes" type="number" min={1} max={600} defaultValue={60} required /></Field>
+        <Field label={t("webPage")}>
+          <input name="url" type="url" required placeholder="https://…" dir="auto" />
+        </Field>
+        <Field label={t("size")}>
+          <select name="size">{options(SIZES.map((size) => [size, size]))}</select>
+        </Field>
+        <Field label={t("begin")}>
+          <select name="begin">
+            {options([
+              ["", t("whenLoaded")],
+              ["manual", t("atSignal")],
+            ])}
+          </select>
+        </Field>
+        <Field label={t("minutesAtMost")}>
+          <input name="minutes" type="number" min={1} max={600} defaultValue={60} required />
+        </Field>
       </Form>
-      <Table label={t("pageRecordings")} columns={columns} rows={list.rows} rowKey={({ id }) => id} empty={t("noPages")} />
+      <Table
+        label={t("pageRecordings")}
+        columns={columns}
+        rows={list.rows}
+        rowKey={({ id }) => id}
+        empty={t("noPages")}
+      />
       {list.buttons}
-      <div class="plots">{shown?.map((page) => <Picture key={page.id} api={api} page={page} />)}</div>
+      <div class="plots">
+        {shown?.map((page) => (
+          <Picture key={page.id} api={api} page={page} />
+        ))}
+      </div>
     </section>
   );
 }
 
 function Picture({ api, page: { id, url } }: { api: Api; page: PageRecording }): JSX.Element | null {
   // A browser that is starting or ending has no picture; the last one stays.
-  const [picture] = usePolled(async () => (await api.raw("GET", `/v1/pages/${id}/picture`)).blob(), [id], () => {});
+  const [picture] = usePolled(
+    async () => (await api.raw("GET", `/v1/pages/${id}/picture`)).blob(),
+    [id],
+    () => {},
+  );
   const [src, setSrc] = useState<string>();
   useEffect(() => {
     const address = picture && URL.createObjectURL(picture);

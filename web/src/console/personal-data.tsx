@@ -35,24 +35,41 @@ interface PartProps {
 }
 
 /** `changed` is called when the account has been deleted. */
-export function PersonalData({ isDeleted, changed, ...part }: PartProps & { isDeleted: boolean; changed: () => Promise<void> }): JSX.Element {
+export function PersonalData({
+  isDeleted,
+  changed,
+  ...part
+}: PartProps & { isDeleted: boolean; changed: () => Promise<void> }): JSX.Element {
   const { api, say, user } = part;
   const [isRemoving, setRemoving] = useState(false);
   const lookUp = async () => (isDeleted ? orNull(api.get<Erasure>(`/v1/erasures/${encodeURIComponent(user)}`)) : null);
   const [erasure, reload] = usePolled(lookUp, [user, isDeleted], say);
 
   const remove = () => api.ask("DELETE", `${accountPath(user)}/messages`).then(() => setRemoving(true));
-  const erase = () => api.ask("DELETE", `${accountPath(user)}?erase=true`).then(changed).then(reload);
+  const erase = () =>
+    api
+      .ask("DELETE", `${accountPath(user)}?erase=true`)
+      .then(changed)
+      .then(reload);
   const buttons = erasure === null && (
     <div class="actions">
-      <Action text={t("removeMessages")} question={t("reallyRemoveMessages")} about={user} work={remove} say={say} needs="moderator" />
+      <Action
+        text={t("removeMessages")}
+        question={t("reallyRemoveMessages")}
+        about={user}
+        work={remove}
+        say={say}
+        needs="moderator"
+      />
       <Action text={t("erasePerson")} question={t("reallyErase")} about={user} work={erase} say={say} needs="admin" />
     </div>
   );
 
   return (
     <Detail title={t("dataOf", { user })} buttons={buttons} isChosen>
-      <p class="about" role="status">{erasure ? erasureText(erasure) : t(isRemoving ? "removalBegun" : "eraseHint")}</p>
+      <p class="about" role="status">
+        {erasure ? erasureText(erasure) : t(isRemoving ? "removalBegun" : "eraseHint")}
+      </p>
       {!isDeleted && hasRole("admin") && <Export {...part} />}
     </Detail>
   );
@@ -62,23 +79,44 @@ function Export({ api, say, user }: PartProps): JSX.Element {
   const path = `${accountPath(user)}/export`;
   const [latest, setLatest] = useState<AccountExport | null>(null);
   const isPreparing = latest?.state === "preparing";
-  usePolled(() => orNull(api.get<AccountExport>(path)).then(setLatest), [user], say, isPreparing ? EXPORT_EVERY_MS : Infinity);
+  usePolled(
+    () => orNull(api.get<AccountExport>(path)).then(setLatest),
+    [user],
+    say,
+    isPreparing ? EXPORT_EVERY_MS : Infinity,
+  );
 
   return (
     <>
       <p class="about" role="status">
         {isPreparing && t("exportPreparing")}
         {latest?.state === "failed" && t("exportFailed", { cause: latest.error ?? "" })}
-        {latest?.state === "ready" && <a href={fileLink(api.url(""), latest.url ?? "")} download>{t("downloadExport", { time: time(latest.expiresAt) })}</a>}
+        {latest?.state === "ready" && (
+          <a href={fileLink(api.url(""), latest.url ?? "")} download>
+            {t("downloadExport", { time: time(latest.expiresAt) })}
+          </a>
+        )}
       </p>
-      <div>{!isPreparing && <Action text={t("startExport")} about={user} work={() => api.ask<AccountExport>("POST", path).then(setLatest)} say={say} needs="admin" />}</div>
+      <div>
+        {!isPreparing && (
+          <Action
+            text={t("startExport")}
+            about={user}
+            work={() => api.ask<AccountExport>("POST", path).then(setLatest)}
+            say={say}
+            needs="admin"
+          />
+        )}
+      </div>
     </>
   );
 }
 
 function erasureText({ state, erasedAt, purgedAt, waitsFor = [] }: Erasure): string {
   if (state === "erasing") return t("isErasing");
-  return state === "erased" ? t("isErased", { time: time(erasedAt), nodes: listed(waitsFor) }) : t("isPurged", { time: time(purgedAt) });
+  return state === "erased"
+    ? t("isErased", { time: time(erasedAt), nodes: listed(waitsFor) })
+    : t("isPurged", { time: time(purgedAt) });
 }
 
 function accountPath(user: string): string {
@@ -87,5 +125,7 @@ function accountPath(user: string): string {
 
 /** Null for what the server does not have. */
 function orNull<T>(answer: Promise<T>): Promise<T | null> {
-  return answer.catch((error: unknown) => (error instanceof Refusal && error.status === 404 ? null : Promise.reject(error)));
+  return answer.catch((error: unknown) =>
+    error instanceof Refusal && error.status === 404 ? null : Promise.reject(error),
+  );
 }

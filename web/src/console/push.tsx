@@ -15,7 +15,13 @@ import { hasRole } from "./operators/rights";
 
 /** The newest deliveries that a table shows. */
 const ROWS_MAX = 25;
-const KINDS: Record<string, string> = { PUSH_KIND_WEB_PUSH: "Web Push", PUSH_KIND_APNS: "APNs", PUSH_KIND_FCM: "FCM", PUSH_KIND_UNIFIED_PUSH: "UnifiedPush", PUSH_KIND_WEBHOOK: "Webhook" };
+const KINDS: Record<string, string> = {
+  PUSH_KIND_WEB_PUSH: "Web Push",
+  PUSH_KIND_APNS: "APNs",
+  PUSH_KIND_FCM: "FCM",
+  PUSH_KIND_UNIFIED_PUSH: "UnifiedPush",
+  PUSH_KIND_WEBHOOK: "Webhook",
+};
 const COUNTS = ["targets", "accepted", "gone", "later", "alarm", "rejected"] as const;
 
 interface Delivery {
@@ -54,13 +60,25 @@ interface Status {
 export function PushTab({ api, say }: TabProps): JSX.Element {
   const [status] = usePolled(() => api.get<Status>("/v1/push/status"), [], say);
   const [search, form] = useSearch({ label: t("userWithTargets"), placeholder: t("user"), button: t("show") }, say);
-  const { node, since, kinds = [], alarms = [], roundsWaiting = 0, retriesWaiting = "0", failures = [], recent = [] } = status ?? {};
+  const {
+    node,
+    since,
+    kinds = [],
+    alarms = [],
+    roundsWaiting = 0,
+    retriesWaiting = "0",
+    failures = [],
+    recent = [],
+  } = status ?? {};
   const columns: Column<(typeof kinds)[number]>[] = [
     { title: t("kind"), value: ({ kind }) => kindName(kind) },
     stateColumn(t("state"), ({ configured }) => (configured ? "configured" : "not_configured"), { configured: "good" }),
     ...COUNTS.map((name) => countColumn(t(name), (kind: (typeof kinds)[number]) => kind[name])),
   ];
-  const sender = node === undefined ? t("noPushSender") : t("pushSender", { node, time: time(since), rounds: roundsWaiting, retries: Number(retriesWaiting) });
+  const sender =
+    node === undefined
+      ? t("noPushSender")
+      : t("pushSender", { node, time: time(since), rounds: roundsWaiting, retries: Number(retriesWaiting) });
 
   return (
     <section aria-label={t("push")}>
@@ -68,12 +86,21 @@ export function PushTab({ api, say }: TabProps): JSX.Element {
         <ul class="warnings" aria-label={t("alarms")}>
           {alarms.map(({ kind, service = "", cause = "", since }) => (
             <li key={`${kind} ${service}`}>
-              <p class="alarm" role="alert">{t("pushRefused", { kind: kindName(kind), service, time: time(since), cause })}</p>
+              <p class="alarm" role="alert">
+                {t("pushRefused", { kind: kindName(kind), service, time: time(since), cause })}
+              </p>
             </li>
           ))}
         </ul>
       )}
-      <Table label={t("pushesByKind")} columns={columns} rows={status && kinds} rowKey={({ kind }) => kind} empty={t("nothingConfigured")} finds={false} />
+      <Table
+        label={t("pushesByKind")}
+        columns={columns}
+        rows={status && kinds}
+        rowKey={({ kind }) => kind}
+        empty={t("nothingConfigured")}
+        finds={false}
+      />
       <p class="about">{status && sender}</p>
       {hasRole("admin") && <h2>{t("usersDevices")}</h2>}
       {hasRole("admin") && form}
@@ -89,22 +116,43 @@ export function PushTab({ api, say }: TabProps): JSX.Element {
 /** The targets of a user who is looked up, with tests and their answers. */
 function Targets({ api, say, user }: { api: Api; say: Say; user: string }): JSX.Element | null {
   const as = `?as=${encodeURIComponent(user)}`;
-  const [targets, reload] = usePolled(async () => (await api.get<{ targets?: Target[] }>(`/v1/push/targets${as}`)).targets ?? [], [user], say, Infinity);
+  const [targets, reload] = usePolled(
+    async () => (await api.get<{ targets?: Target[] }>(`/v1/push/targets${as}`)).targets ?? [],
+    [user],
+    say,
+    Infinity,
+  );
   const [answers, setAnswers] = useState<Delivery[]>();
   if (targets === undefined) return null;
 
   const test = (device: string) => async () => {
-    const { deliveries = [] } = await api.ask<{ deliveries?: Delivery[] }>("POST", `/v1/push/test${as}`, { device }).catch(explainSlowness);
+    const { deliveries = [] } = await api
+      .ask<{ deliveries?: Delivery[] }>("POST", `/v1/push/test${as}`, { device })
+      .catch(explainSlowness);
     setAnswers(deliveries);
     await reload();
   };
-  const remove = (device: string) => () => api.ask("DELETE", `/v1/push/targets/${encodeURIComponent(device)}${as}`).then(reload);
-  const variant = ({ kind, vendor, sandbox }: Target) => (sandbox || vendor ? `${kindName(kind)} (${sandbox ? "sandbox" : vendor})` : kindName(kind));
-  const state = ({ failingSince }: Target) => (failingSince === undefined ? <StateMark state="ready" /> : <Mark look="bad">{t("failingSince", { time: time(failingSince) })}</Mark>);
+  const remove = (device: string) => () =>
+    api.ask("DELETE", `/v1/push/targets/${encodeURIComponent(device)}${as}`).then(reload);
+  const variant = ({ kind, vendor, sandbox }: Target) =>
+    sandbox || vendor ? `${kindName(kind)} (${sandbox ? "sandbox" : vendor})` : kindName(kind);
+  const state = ({ failingSince }: Target) =>
+    failingSince === undefined ? (
+      <StateMark state="ready" />
+    ) : (
+      <Mark look="bad">{t("failingSince", { time: time(failingSince) })}</Mark>
+    );
   const buttons = ({ device }: Target) => (
     <>
       <Action text={t("sendTest")} about={device} work={test(device)} say={say} needs="admin" />
-      <Action text={t("remove")} question={t("reallyRemove")} about={device} work={remove(device)} say={say} needs="admin" />
+      <Action
+        text={t("remove")}
+        question={t("reallyRemove")}
+        about={device}
+        work={remove(device)}
+        say={say}
+        needs="admin"
+      />
     </>
   );
   const columns: Column<Target>[] = [
@@ -118,28 +166,59 @@ function Targets({ api, say, user }: { api: Api; say: Say; user: string }): JSX.
 
   return (
     <Detail title={user} buttons={<Action text={t("sendTestToAll")} work={test("")} say={say} needs="admin" />}>
-      <Table label={t("pushTargets")} columns={columns} rows={targets} rowKey={({ device }) => device} empty={t("noTargets")} />
-      {answers !== undefined && <Deliveries label={t("testAnswers")} deliveries={answers} empty={t("nothingToSendTo")} />}
+      <Table
+        label={t("pushTargets")}
+        columns={columns}
+        rows={targets}
+        rowKey={({ device }) => device}
+        empty={t("noTargets")}
+      />
+      {answers !== undefined && (
+        <Deliveries label={t("testAnswers")} deliveries={answers} empty={t("nothingToSendTo")} />
+      )}
     </Detail>
   );
 }
 
-function Deliveries({ label, deliveries, empty }: { label: string; deliveries: Delivery[] | undefined; empty: string }): JSX.Element {
+function Deliveries({
+  label,
+  deliveries,
+  empty,
+}: {
+  label: string;
+  deliveries: Delivery[] | undefined;
+  empty: string;
+}): JSX.Element {
   const columns: Column<Delivery & { place: string }>[] = [
     timeColumn(t("time"), ({ at }) => at),
     { title: t("user"), value: ({ user }) => user },
     { title: t("device"), value: ({ device }) => device },
     { title: t("kind"), value: ({ kind }) => kindName(kind) },
     { title: t("event"), value: ({ event = "" }) => word(event) },
-    stateColumn(t("outcome"), ({ outcome = "" }) => outcome.replace("PUSH_OUTCOME_", "").toLowerCase(), { accepted: "good" }),
-    { title: t("answer"), value: ({ status, cause }) => [status, cause].filter((part) => part !== undefined).join(" ") },
+    stateColumn(t("outcome"), ({ outcome = "" }) => outcome.replace("PUSH_OUTCOME_", "").toLowerCase(), {
+      accepted: "good",
+    }),
+    {
+      title: t("answer"),
+      value: ({ status, cause }) => [status, cause].filter((part) => part !== undefined).join(" "),
+    },
   ];
-  return <Table label={label} columns={columns} rows={numbered(deliveries?.slice(0, ROWS_MAX))} rowKey={({ place }) => place} empty={empty} />;
+  return (
+    <Table
+      label={label}
+      columns={columns}
+      rows={numbered(deliveries?.slice(0, ROWS_MAX))}
+      rowKey={({ place }) => place}
+      empty={empty}
+    />
+  );
 }
 
 /** The node waits longer for a push service than this page waits for the node. */
 function explainSlowness(error: unknown): never {
-  throw error instanceof Refusal && error.status === 0 ? new Refusal(0, undefined, t("testSlow"), t("testSlowAdvice")) : error;
+  throw error instanceof Refusal && error.status === 0
+    ? new Refusal(0, undefined, t("testSlow"), t("testSlowAdvice"))
+    : error;
 }
 
 function kindName(kind: string): string {

@@ -48,27 +48,75 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
     return (
       <>
         <Action text={t("dismiss")} work={() => review({ deleteMessage: false })} say={say} />
-        {isOfMessage && <Action text={t("deleteMessage")} question={t("reallyDelete")} work={() => review({ deleteMessage: true })} say={say} />}
-        <Action text={t(isOfMessage ? "deleteAndDisable" : "disable")} question={t("reallyDisable", { user })} work={() => disable().then(() => review({ deleteMessage: isOfMessage }))} say={say} />
-        {conversation?.startsWith("g:") && <Action text={t("removeInGroup")} question={t("reallyRemove", { user })} work={() => review({ removeMessages: "REPORT_REMOVAL_GROUP" })} say={say} />}
-        <Action text={t("removeEverywhere")} question={t("reallyRemove", { user })} work={() => review({ removeMessages: "REPORT_REMOVAL_EVERYWHERE" })} say={say} />
+        {isOfMessage && (
+          <Action
+            text={t("deleteMessage")}
+            question={t("reallyDelete")}
+            work={() => review({ deleteMessage: true })}
+            say={say}
+          />
+        )}
+        <Action
+          text={t(isOfMessage ? "deleteAndDisable" : "disable")}
+          question={t("reallyDisable", { user })}
+          work={() => disable().then(() => review({ deleteMessage: isOfMessage }))}
+          say={say}
+        />
+        {conversation?.startsWith("g:") && (
+          <Action
+            text={t("removeInGroup")}
+            question={t("reallyRemove", { user })}
+            work={() => review({ removeMessages: "REPORT_REMOVAL_GROUP" })}
+            say={say}
+          />
+        )}
+        <Action
+          text={t("removeEverywhere")}
+          question={t("reallyRemove", { user })}
+          work={() => review({ removeMessages: "REPORT_REMOVAL_EVERYWHERE" })}
+          say={say}
+        />
       </>
     );
   };
 
   const columns: Column<Report>[] = [
     timeColumn(t("reportedAt"), ({ reportedAt }) => reportedAt),
-    { title: t("sender"), value: ({ sender, conversation = "" }) => `${sender} ${conversation}`, cell: ({ sender, conversation }) => <>{sender}<div class="note">{conversation}</div></> },
+    {
+      title: t("sender"),
+      value: ({ sender, conversation = "" }) => `${sender} ${conversation}`,
+      cell: ({ sender, conversation }) => (
+        <>
+          {sender}
+          <div class="note">{conversation}</div>
+        </>
+      ),
+    },
     { title: t("message"), hint: t("messageHint"), value: wordsOf, cell: (report) => <Evidence report={report} /> },
     { title: t("reporter"), value: ({ reporter }) => reporter },
-    { title: t("reason"), value: (report) => `${reasonOf(report)} ${report.comment ?? ""}`, cell: (report) => <>{reasonOf(report)}<Prose text={report.comment} /></> },
+    {
+      title: t("reason"),
+      value: (report) => `${reasonOf(report)} ${report.comment ?? ""}`,
+      cell: (report) => (
+        <>
+          {reasonOf(report)}
+          <Prose text={report.comment} />
+        </>
+      ),
+    },
     { cell: actions },
   ];
 
   return (
     <section aria-label={t("reports")}>
       {Boolean(page?.waiting) && <p class="about">{t("waiting", { count: page?.waiting ?? 0 })}</p>}
-      <Table label={t("reports")} columns={columns} rows={page && (page.reports ?? [])} rowKey={({ id }) => id} empty={t("noReports")} />
+      <Table
+        label={t("reports")}
+        columns={columns}
+        rows={page && (page.reports ?? [])}
+        rowKey={({ id }) => id}
+        empty={t("noReports")}
+      />
       {after !== "0" && <Action text={t("oldest")} work={() => setAfter("0")} say={say} />}
       {Boolean(page?.next) && <Action text={t("newer")} work={() => setAfter(page?.next ?? "0")} say={say} />}
     </section>
@@ -80,12 +128,28 @@ function Evidence({ report }: { report: Report }): JSX.Element {
   const attached = [content, ...edits.map((edit) => edit.content)].map((form) => fileOf(form)?.id);
   return (
     <>
-      {profile && <><div class="note">{t("profile")}</div><Prose text={profileText(profile)} /></>}
+      {profile && (
+        <>
+          <div class="note">{t("profile")}</div>
+          <Prose text={profileText(profile)} />
+        </>
+      )}
       {gone && <div class="note">{t("goneBefore")}</div>}
       {content && <Form content={content} />}
       {data && <Prose text={data} />}
-      {edits.map((edit, number) => <div key={number}><div class="note">{t("earlierForm")}</div><Form content={edit.content} /></div>)}
-      {Object.entries(files).filter(([id]) => !attached.includes(id)).map(([id, url]) => <div key={id}><FileLink url={url} name={t("otherFile")} /></div>)}
+      {edits.map((edit, number) => (
+        <div key={number}>
+          <div class="note">{t("earlierForm")}</div>
+          <Form content={edit.content} />
+        </div>
+      ))}
+      {Object.entries(files)
+        .filter(([id]) => !attached.includes(id))
+        .map(([id, url]) => (
+          <div key={id}>
+            <FileLink url={url} name={t("otherFile")} />
+          </div>
+        ))}
     </>
   );
 }
@@ -99,7 +163,11 @@ function Form({ content }: { content: Content | undefined }): JSX.Element {
 function FileLink({ url, name }: { url: string; name: string }): JSX.Element {
   const path = /\/v1\/files\/.*/.exec(url)?.[0];
   if (path === undefined) return <Prose text={name} />;
-  return <a href={PREFIX + path} target="_blank" rel="noopener noreferrer" dir="auto">{name}</a>;
+  return (
+    <a href={PREFIX + path} target="_blank" rel="noopener noreferrer" dir="auto">
+      {name}
+    </a>
+  );
 }
 
 /** What the table sorts and filters by. */

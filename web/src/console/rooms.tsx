@@ -53,25 +53,50 @@ interface Note {
 
 /** The list, and one room below it. */
 export function RoomsTab({ api, say }: TabProps): JSX.Element {
-  const [rooms, reload] = usePolled(async () => (await api.room<{ rooms?: Room[] }>("ListRooms", {})).rooms ?? [], [], say);
+  const [rooms, reload] = usePolled(
+    async () => (await api.room<{ rooms?: Room[] }>("ListRooms", {})).rooms ?? [],
+    [],
+    say,
+  );
   const [open, setOpen] = useState<string>();
   const columns: Column<Room>[] = [
     { title: t("room"), value: ({ name }) => name },
     countColumn(t("participants"), (room) => room.num_participants ?? room.numParticipants),
     countColumn(t("publishers"), (room) => room.num_publishers ?? room.numPublishers),
     timeColumn(t("since"), (room) => Number(room.creation_time ?? room.creationTime ?? 0) * 1_000),
-    { cell: ({ name }) => <Action text={t("open")} label={t("openNamed", { name })} work={() => setOpen(open === name ? undefined : name)} say={say} /> },
+    {
+      cell: ({ name }) => (
+        <Action
+          text={t("open")}
+          label={t("openNamed", { name })}
+          work={() => setOpen(open === name ? undefined : name)}
+          say={say}
+        />
+      ),
+    },
   ];
 
   return (
     <section aria-label={t("rooms")}>
       <Table label={t("rooms")} columns={columns} rows={rooms} rowKey={({ name }) => name} empty={t("noRooms")} />
-      {open !== undefined && rooms?.some(({ name }) => name === open) && <RoomDetail key={open} api={api} say={say} room={open} closed={reload} />}
+      {open !== undefined && rooms?.some(({ name }) => name === open) && (
+        <RoomDetail key={open} api={api} say={say} room={open} closed={reload} />
+      )}
     </section>
   );
 }
 
-function RoomDetail({ api, say, room, closed }: { api: Api; say: Say; room: string; closed: () => Promise<void> }): JSX.Element {
+function RoomDetail({
+  api,
+  say,
+  room,
+  closed,
+}: {
+  api: Api;
+  say: Say;
+  room: string;
+  closed: () => Promise<void>;
+}): JSX.Element {
   const [inside, reload] = usePolled(() => look(api, room), [room], say);
   const act = (method: string, body: object) => () => api.room(method, { room, ...body }).then(reload);
   const unpin = (id: string) => () => api.ask("DELETE", `${notesPath(room)}/${encodeURIComponent(id)}`).then(reload);
@@ -82,7 +107,13 @@ function RoomDetail({ api, say, room, closed }: { api: Api; say: Say; room: stri
       {track.muted ? (
         <StateMark state="muted" />
       ) : (
-        <Action text={t("mute")} label={t("muteOf", { track: trackName(track), identity })} work={act("MutePublishedTrack", { identity, track_sid: track.sid, muted: true })} say={say} needs="moderator" />
+        <Action
+          text={t("mute")}
+          label={t("muteOf", { track: trackName(track), identity })}
+          work={act("MutePublishedTrack", { identity, track_sid: track.sid, muted: true })}
+          say={say}
+          needs="moderator"
+        />
       )}
     </li>
   );
@@ -91,22 +122,57 @@ function RoomDetail({ api, say, room, closed }: { api: Api; say: Say; room: stri
     { title: t("name"), value: ({ name }) => name },
     stateColumn(t("state"), ({ state }) => nameOf(state, STATES)),
     timeColumn(t("since"), (one) => Number(one.joined_at ?? one.joinedAt ?? 0) * 1_000),
-    { title: t("tracks"), cell: ({ identity, tracks = [] }) => tracks.length > 0 && <ul class="tracks">{tracks.map((track) => trackItem(identity, track))}</ul> },
-    { cell: ({ identity }) => <Action text={t("remove")} question={t("reallyRemove")} about={identity} work={act("RemoveParticipant", { identity })} say={say} needs="moderator" /> },
+    {
+      title: t("tracks"),
+      cell: ({ identity, tracks = [] }) =>
+        tracks.length > 0 && <ul class="tracks">{tracks.map((track) => trackItem(identity, track))}</ul>,
+    },
+    {
+      cell: ({ identity }) => (
+        <Action
+          text={t("remove")}
+          question={t("reallyRemove")}
+          about={identity}
+          work={act("RemoveParticipant", { identity })}
+          say={say}
+          needs="moderator"
+        />
+      ),
+    },
   ];
   const notes: Column<Note>[] = [
     { title: t("note"), value: ({ id }) => id },
     proseColumn(t("text"), ({ text }) => text),
     { title: t("author"), value: ({ author }) => author },
     timeColumn(t("changed"), ({ updatedAt }) => updatedAt),
-    { cell: ({ id }) => <Action text={t("unpin")} question={t("reallyUnpin")} about={id} work={unpin(id)} say={say} needs="moderator" /> },
+    {
+      cell: ({ id }) => (
+        <Action text={t("unpin")} question={t("reallyUnpin")} about={id} work={unpin(id)} say={say} needs="moderator" />
+      ),
+    },
   ];
 
-  const close = <Action text={t("closeRoom")} question={t("reallyClose")} work={() => api.room("DeleteRoom", { room }).then(closed)} say={say} needs="moderator" />;
+  const close = (
+    <Action
+      text={t("closeRoom")}
+      question={t("reallyClose")}
+      work={() => api.room("DeleteRoom", { room }).then(closed)}
+      say={say}
+      needs="moderator"
+    />
+  );
   return (
     <Detail title={room} buttons={close} isChosen>
-      <Table label={t("participants")} columns={people} rows={inside?.participants} rowKey={({ identity }) => identity} empty={t("nobodyIn")} />
-      {inside !== undefined && inside.notes.length > 0 && <Table label={t("pinnedNotes")} columns={notes} rows={inside.notes} rowKey={({ id }) => id} empty="" />}
+      <Table
+        label={t("participants")}
+        columns={people}
+        rows={inside?.participants}
+        rowKey={({ identity }) => identity}
+        empty={t("nobodyIn")}
+      />
+      {inside !== undefined && inside.notes.length > 0 && (
+        <Table label={t("pinnedNotes")} columns={notes} rows={inside.notes} rowKey={({ id }) => id} empty="" />
+      )}
     </Detail>
   );
 }

@@ -16,15 +16,31 @@ interface Budget {
   limitMicros?: string;
 }
 
-export function CarriersPane({ api, say, status: { carriers = [], countries = [], node, queued = 0 } }: PaneProps): JSX.Element {
+export function CarriersPane({
+  api,
+  say,
+  status: { carriers = [], countries = [], node, queued = 0 },
+}: PaneProps): JSX.Element {
   const [today] = usePolled(() => api.get<{ budgets?: Budget[]; resetsAt?: string }>("/v1/sms/budgets"), [], say);
   const enabled = countries.includes("*") ? t("all") : countries.join(", ") || t("none");
 
   return (
     <>
-      <Table label={t("carriers")} columns={carrierColumns()} rows={carriers} rowKey={({ name }) => name} empty={t("noCarriers")} />
+      <Table
+        label={t("carriers")}
+        columns={carrierColumns()}
+        rows={carriers}
+        rowKey={({ name }) => name}
+        empty={t("noCarriers")}
+      />
       <p class="about">{t("carrierFacts", { node: node ?? "–", queued, countries: enabled })}</p>
-      <Table label={t("budgets")} columns={budgetColumns()} rows={today && (today.budgets ?? [])} rowKey={({ country = "All" }) => country} empty={t("nothingSpent")} />
+      <Table
+        label={t("budgets")}
+        columns={budgetColumns()}
+        rows={today && (today.budgets ?? [])}
+        rowKey={({ country = "All" }) => country}
+        empty={t("nothingSpent")}
+      />
       <p class="about">{today && t("budgetsReset", { time: time(today.resetsAt) })}</p>
     </>
   );
@@ -49,13 +65,21 @@ function budgetColumns(): Column<Budget>[] {
   const limit = ({ limitMicros }: Budget) => (limitMicros === undefined ? undefined : Number(limitMicros));
   const used = (budget: Budget) => {
     const most = limit(budget);
-    return most !== undefined && <Mark look={2 * spent(budget) >= most ? "bad" : "good"}>{percent(spent(budget), most)}</Mark>;
+    return (
+      most !== undefined && (
+        <Mark look={2 * spent(budget) >= most ? "bad" : "good"}>{percent(spent(budget), most)}</Mark>
+      )
+    );
   };
 
   return [
     { title: t("country"), value: ({ country }) => country ?? t("allCountries") },
     shownColumn(t("spentToday"), spent, money),
-    { title: t("budget"), value: limit, cell: ({ limitMicros }) => (limitMicros === undefined ? t("noneOfItsOwn") : money(Number(limitMicros))) },
+    {
+      title: t("budget"),
+      value: limit,
+      cell: ({ limitMicros }) => (limitMicros === undefined ? t("noneOfItsOwn") : money(Number(limitMicros))),
+    },
     { title: t("used"), value: (budget) => spent(budget) / (limit(budget) || Infinity), cell: used },
   ];
 }

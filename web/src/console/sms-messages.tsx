@@ -45,11 +45,19 @@ interface Attempt {
 
 export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps): JSX.Element {
   const [filter, setFilter] = useState({ to: "", status: "", channel: "" });
-  const list = useLongList((after) => readPage<Message>(api, withQuery(PATH, { ...filter, limit: MORE_ROWS, after }), "messages"), [filter], say);
+  const list = useLongList(
+    (after) => readPage<Message>(api, withQuery(PATH, { ...filter, limit: MORE_ROWS, after }), "messages"),
+    [filter],
+    say,
+  );
   const [open, setOpen] = useState<string>();
 
   const send = async (value: (name: string) => string) => {
-    const { id } = await api.ask<Message>("POST", "/v1/sms/test", { to: value("to"), text: value("text"), carrier: value("carrier") });
+    const { id } = await api.ask<Message>("POST", "/v1/sms/test", {
+      to: value("to"),
+      text: value("text"),
+      carrier: value("carrier"),
+    });
     setOpen(id);
     await list.reload();
   };
@@ -57,7 +65,13 @@ export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps)
     <>
       <Action text={t("details")} about={to} work={() => setOpen(id)} say={say} />
       {["waiting", "scheduled"].includes(status) && (
-        <Action text={t("cancel")} question={t("reallyCancel")} about={to} work={() => api.ask("DELETE", `${PATH}/${encodeURIComponent(id)}`).then(list.reload)} say={say} />
+        <Action
+          text={t("cancel")}
+          question={t("reallyCancel")}
+          about={to}
+          work={() => api.ask("DELETE", `${PATH}/${encodeURIComponent(id)}`).then(list.reload)}
+          say={say}
+        />
       )}
     </>
   );
@@ -66,17 +80,47 @@ export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps)
   return (
     <>
       <Form action={t("sendTest")} work={send} say={say}>
-        <Field label={t("to")}><PhoneInput name="to" required /></Field>
-        <Field label={t("text")}><input name="text" dir="auto" maxLength={500} placeholder={t("optional")} autocomplete="off" /></Field>
-        <Field label={t("carrier")}><select name="carrier">{options([["", t("usualOrder")], ...carriers.map(({ name }): [string, string] => [name, name])])}</select></Field>
+        <Field label={t("to")}>
+          <PhoneInput name="to" required />
+        </Field>
+        <Field label={t("text")}>
+          <input name="text" dir="auto" maxLength={500} placeholder={t("optional")} autocomplete="off" />
+        </Field>
+        <Field label={t("carrier")}>
+          <select name="carrier">
+            {options([["", t("usualOrder")], ...carriers.map(({ name }): [string, string] => [name, name])])}
+          </select>
+        </Field>
       </Form>
-      {open !== undefined && <MessageDetail key={open} api={api} say={say} id={open} close={() => setOpen(undefined)} />}
-      <Form action={t("find")} work={(value) => setFilter({ to: value("to"), status: value("status"), channel: value("channel") })} say={say}>
-        <Field label={t("phoneNumber")}><PhoneInput name="to" /></Field>
-        <Field label={t("status")}><select name="status" onChange={submitOnChange}>{options([["", t("all")], ...wordChoices(STATUSES)])}</select></Field>
-        <Field label={t("channel")}><select name="channel" onChange={submitOnChange}>{options([["", t("all")], ...channelChoices()])}</select></Field>
+      {open !== undefined && (
+        <MessageDetail key={open} api={api} say={say} id={open} close={() => setOpen(undefined)} />
+      )}
+      <Form
+        action={t("find")}
+        work={(value) => setFilter({ to: value("to"), status: value("status"), channel: value("channel") })}
+        say={say}
+      >
+        <Field label={t("phoneNumber")}>
+          <PhoneInput name="to" />
+        </Field>
+        <Field label={t("status")}>
+          <select name="status" onChange={submitOnChange}>
+            {options([["", t("all")], ...wordChoices(STATUSES)])}
+          </select>
+        </Field>
+        <Field label={t("channel")}>
+          <select name="channel" onChange={submitOnChange}>
+            {options([["", t("all")], ...channelChoices()])}
+          </select>
+        </Field>
       </Form>
-      <Table label={t("smsMessages")} columns={[...messageColumns(), { cell: buttons }]} rows={list.rows} rowKey={({ id }) => id} empty={empty} />
+      <Table
+        label={t("smsMessages")}
+        columns={[...messageColumns(), { cell: buttons }]}
+        rows={list.rows}
+        rowKey={({ id }) => id}
+        empty={empty}
+      />
       {list.buttons}
     </>
   );
@@ -89,13 +133,28 @@ function messageColumns(): Column<Message>[] {
     { title: t("kind"), value: ({ kind }) => word(kind) },
     { title: t("channel"), value: ({ channel }) => channelOf(channel) },
     stateColumn(t("status"), ({ status }) => status),
-    { title: t("carrier"), value: ({ attempts = [] }) => [...new Set(attempts.map(({ carrier }) => carrier))].join(" → ") },
-    proseColumn(t("cause"), ({ cause, attempts = [] }) => causeOf(cause ?? attempts.at(-1)?.cause, attempts.at(-1)?.error)),
+    {
+      title: t("carrier"),
+      value: ({ attempts = [] }) => [...new Set(attempts.map(({ carrier }) => carrier))].join(" → "),
+    },
+    proseColumn(t("cause"), ({ cause, attempts = [] }) =>
+      causeOf(cause ?? attempts.at(-1)?.cause, attempts.at(-1)?.error),
+    ),
     shortColumn(t("text"), ({ text = "" }) => text),
   ];
 }
 
-function MessageDetail({ api, say, id, close }: { api: Api; say: Say; id: string; close: () => void }): JSX.Element | null {
+function MessageDetail({
+  api,
+  say,
+  id,
+  close,
+}: {
+  api: Api;
+  say: Say;
+  id: string;
+  close: () => void;
+}): JSX.Element | null {
   const [message] = usePolled(() => api.get<Message>(`${PATH}/${encodeURIComponent(id)}`), [id], say);
   if (message === undefined) return null;
 
@@ -111,9 +170,28 @@ function MessageDetail({ api, say, id, close }: { api: Api; say: Say; id: string
   ];
   return (
     <Detail title={`${to}: ${word(status)}`} buttons={<Action text={t("close")} work={close} say={say} />} isChosen>
-      <p class="about">{facts(causeOf(cause), id, country, word(kind), channelOf(channel), durationS === undefined ? "" : t("callLasted", { seconds: durationS }), template && t("templateNamed", { name: template }), reference)}</p>
-      <p class="prose" dir="auto">{text ?? (kind === "code" ? t("codesHidden") : "")}</p>
-      <Table label={t("attempts")} columns={columns} rows={numbered(attempts)} rowKey={({ place }) => place} empty={t("noAttempts")} />
+      <p class="about">
+        {facts(
+          causeOf(cause),
+          id,
+          country,
+          word(kind),
+          channelOf(channel),
+          durationS === undefined ? "" : t("callLasted", { seconds: durationS }),
+          template && t("templateNamed", { name: template }),
+          reference,
+        )}
+      </p>
+      <p class="prose" dir="auto">
+        {text ?? (kind === "code" ? t("codesHidden") : "")}
+      </p>
+      <Table
+        label={t("attempts")}
+        columns={columns}
+        rows={numbered(attempts)}
+        rowKey={({ place }) => place}
+        empty={t("noAttempts")}
+      />
     </Detail>
   );
 }

@@ -18,7 +18,11 @@ interface OptOut {
 }
 
 export function OptOutsPane({ api, say }: PaneProps): JSX.Element {
-  const list = useLongList((after) => readPage<OptOut>(api, withQuery(PATH, { limit: MORE_ROWS, after }), "optOuts"), [], say);
+  const list = useLongList(
+    (after) => readPage<OptOut>(api, withQuery(PATH, { limit: MORE_ROWS, after }), "optOuts"),
+    [],
+    say,
+  );
   const add = async (value: (name: string) => string, form: HTMLFormElement) => {
     await api.ask("POST", PATH, { number: value("number") });
     form.reset();
@@ -29,13 +33,19 @@ export function OptOutsPane({ api, say }: PaneProps): JSX.Element {
     { title: t("phoneNumber"), value: ({ number }) => number },
     { title: t("optedOutBy"), value: ({ source }) => t(source === "reply" ? "byReply" : "byBackEnd") },
     timeColumn(t("since"), ({ since }) => since),
-    { cell: ({ id, number }) => <Action text={t("remove")} question={t("reallySendAgain")} about={number} work={remove(id)} say={say} /> },
+    {
+      cell: ({ id, number }) => (
+        <Action text={t("remove")} question={t("reallySendAgain")} about={number} work={remove(id)} say={say} />
+      ),
+    },
   ];
 
   return (
     <>
       <Form action={t("add")} work={add} say={say}>
-        <Field label={t("phoneNumber")}><PhoneInput name="number" required /></Field>
+        <Field label={t("phoneNumber")}>
+          <PhoneInput name="number" required />
+        </Field>
       </Form>
       <Table label={t("optOuts")} columns={columns} rows={list.rows} rowKey={({ id }) => id} empty={t("noOptOuts")} />
       {list.buttons}

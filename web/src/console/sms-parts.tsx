@@ -38,7 +38,15 @@ export interface PaneProps {
 
 /** A cause of failure in words, with the carrier's own error. */
 export function causeOf(cause = "", error = ""): string {
-  const own: Record<string, string> = { unreachable: t("carrierNotReached"), rejected: t("carrierRefused"), no_carrier: t("noCarrierForIt"), budget: t("budgetSpent"), unapproved: t("notApproved"), busy: t("lineBusy"), no_answer: t("noAnswer") };
+  const own: Record<string, string> = {
+    unreachable: t("carrierNotReached"),
+    rejected: t("carrierRefused"),
+    no_carrier: t("noCarrierForIt"),
+    budget: t("budgetSpent"),
+    unapproved: t("notApproved"),
+    busy: t("lineBusy"),
+    no_answer: t("noAnswer"),
+  };
   return [own[cause] ?? word(cause), error].filter((words) => words !== "").join(": ");
 }
 

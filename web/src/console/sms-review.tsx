@@ -52,33 +52,94 @@ function ReviewList({ api, say, name }: PaneProps & { name: "signatures" | "temp
   const save = async (value: (name: string) => string, form: HTMLFormElement) => {
     const channel = value("channel");
     // The form has no field for the carriers' ids, and must not erase them.
-    const template = { kind: value("kind"), channel, language: channel === "voice" ? value("language") : "", carrierIds: items?.find(({ id }) => id === value("item"))?.carrierIds ?? {} };
+    const template = {
+      kind: value("kind"),
+      channel,
+      language: channel === "voice" ? value("language") : "",
+      carrierIds: items?.find(({ id }) => id === value("item"))?.carrierIds ?? {},
+    };
     await api.ask("PUT", path(value("item")), { text: value("text"), ...(hasKinds ? template : {}) });
     form.reset();
     await reload();
   };
   const buttons = (item: Item) => (
     <>
-      {item.status !== "approved" && <Action text={t("approve")} about={item.id} work={() => review(item.id, "approved")} say={say} />}
-      {item.status !== "refused" && <Action text={t("refuse")} about={item.id} work={() => setRefusing(item.id)} say={say} />}
+      {item.status !== "approved" && (
+        <Action text={t("approve")} about={item.id} work={() => review(item.id, "approved")} say={say} />
+      )}
+      {item.status !== "refused" && (
+        <Action text={t("refuse")} about={item.id} work={() => setRefusing(item.id)} say={say} />
+      )}
       <Action text={t("edit")} about={item.id} work={() => fill(editor.current, item)} say={say} />
-      <Action text={t("delete")} question={t("reallyDelete")} about={item.id} work={() => api.ask("DELETE", path(item.id)).then(reload)} say={say} />
+      <Action
+        text={t("delete")}
+        question={t("reallyDelete")}
+        about={item.id}
+        work={() => api.ask("DELETE", path(item.id)).then(reload)}
+        say={say}
+      />
     </>
   );
 
   return (
     <Detail title={t(name)}>
-      <Table label={t(name)} columns={[...columns(hasKinds), { cell: buttons }]} rows={items} rowKey={({ id }) => id} empty={t(hasKinds ? "noTemplates" : "noSignatures")} />
+      <Table
+        label={t(name)}
+        columns={[...columns(hasKinds), { cell: buttons }]}
+        rows={items}
+        rowKey={({ id }) => id}
+        empty={t(hasKinds ? "noTemplates" : "noSignatures")}
+      />
       {refusing !== undefined && (
-        <RefusalForm key={refusing} id={refusing} action={t(hasKinds ? "refuseTemplate" : "refuseSignature")} refuse={(reason) => review(refusing, "refused", reason)} keep={() => setRefusing(undefined)} say={say} />
+        <RefusalForm
+          key={refusing}
+          id={refusing}
+          action={t(hasKinds ? "refuseTemplate" : "refuseSignature")}
+          refuse={(reason) => review(refusing, "refused", reason)}
+          keep={() => setRefusing(undefined)}
+          say={say}
+        />
       )}
       <Form action={t(hasKinds ? "saveTemplate" : "saveSignature")} work={save} say={say} formRef={editor}>
-        <Field label={t("id")}><input name="item" required maxLength={64} placeholder={hasKinds ? "parcel" : "default"} autocapitalize="none" autocomplete="off" spellcheck={false} /></Field>
-        {hasKinds && <Field label={t("kind")}><select name="kind">{options(wordChoices(KINDS))}</select></Field>}
-        {hasKinds && <Field label={t("channel")}><select name="channel">{options(channelChoices())}</select></Field>}
-        {hasKinds && <Field label={t("spokenLanguage")}><input name="language" maxLength={35} placeholder="en-US" autocapitalize="none" autocomplete="off" spellcheck={false} /></Field>}
+        <Field label={t("id")}>
+          <input
+            name="item"
+            required
+            maxLength={64}
+            placeholder={hasKinds ? "parcel" : "default"}
+            autocapitalize="none"
+            autocomplete="off"
+            spellcheck={false}
+          />
+        </Field>
+        {hasKinds && (
+          <Field label={t("kind")}>
+            <select name="kind">{options(wordChoices(KINDS))}</select>
+          </Field>
+        )}
+        {hasKinds && (
+          <Field label={t("channel")}>
+            <select name="channel">{options(channelChoices())}</select>
+          </Field>
+        )}
+        {hasKinds && (
+          <Field label={t("spokenLanguage")}>
+            <input
+              name="language"
+              maxLength={35}
+              placeholder="en-US"
+              autocapitalize="none"
+              autocomplete="off"
+              spellcheck={false}
+            />
+          </Field>
+        )}
         <Field label={t("text")}>
-          {hasKinds ? <textarea name="text" required dir="auto" rows={2} placeholder={t("templateExample", { first: "{1}" })} /> : <input name="text" required dir="auto" autocomplete="off" />}
+          {hasKinds ? (
+            <textarea name="text" required dir="auto" rows={2} placeholder={t("templateExample", { first: "{1}" })} />
+          ) : (
+            <input name="text" required dir="auto" autocomplete="off" />
+          )}
         </Field>
       </Form>
     </Detail>
@@ -98,8 +159,15 @@ function RefusalForm({ id, action, refuse, keep, say }: RefusalProps): JSX.Eleme
   useLayoutEffect(() => reason.current?.focus(), []);
 
   return (
-    <Form action={action} work={(value) => refuse(value("reason"))} say={say} after={<Action text={t("cancel")} work={keep} say={say} />}>
-      <Field label={t("reasonForRefusing", { id })}><input ref={reason} name="reason" required dir="auto" autocomplete="off" /></Field>
+    <Form
+      action={action}
+      work={(value) => refuse(value("reason"))}
+      say={say}
+      after={<Action text={t("cancel")} work={keep} say={say} />}
+    >
+      <Field label={t("reasonForRefusing", { id })}>
+        <input ref={reason} name="reason" required dir="auto" autocomplete="off" />
+      </Field>
     </Form>
   );
 }
@@ -108,7 +176,9 @@ function columns(hasKinds: boolean): Column<Item>[] {
   return [
     { title: t("id"), value: ({ id }) => id },
     ...(hasKinds ? [{ title: t("kind"), value: ({ kind = "" }: Item) => word(kind) }] : []),
-    ...(hasKinds ? [{ title: t("channel"), value: ({ channel, language }: Item) => facts(channelOf(channel), language) }] : []),
+    ...(hasKinds
+      ? [{ title: t("channel"), value: ({ channel, language }: Item) => facts(channelOf(channel), language) }]
+      : []),
     proseColumn(t("text"), ({ text }) => text),
     stateColumn(t("status"), ({ status }) => status),
     proseColumn(t("reason"), ({ reason }) => reason),
@@ -119,6 +189,7 @@ function columns(hasKinds: boolean): Column<Item>[] {
 /** Puts an item into the form, and the focus on its text. */
 function fill(form: HTMLFormElement | null, { id, kind = "notice", channel = "sms", language = "", text }: Item): void {
   const field = (name: string) => form?.querySelector<HTMLInputElement>(`[name=${name}]`);
-  for (const [name, value] of Object.entries({ item: id, kind, channel, language, text })) Object.assign(field(name) ?? {}, { value });
+  for (const [name, value] of Object.entries({ item: id, kind, channel, language, text }))
+    Object.assign(field(name) ?? {}, { value });
   field("text")?.focus();
 }

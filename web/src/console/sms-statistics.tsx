@@ -18,7 +18,8 @@ const ROWS_MAX = 100_000;
 const GROUPS = ["carrier", "country", "kind", "channel", "day"] as const;
 
 type Group = (typeof GROUPS)[number];
-type Figure = "attempts" | "accepted" | "delivered" | "deliveredQuickly" | "unanswered" | "overdue" | "parts" | "costMicros";
+type Figure =
+  "attempts" | "accepted" | "delivered" | "deliveredQuickly" | "unanswered" | "overdue" | "parts" | "costMicros";
 type Counters = Partial<Record<Group, string> & Record<Figure, number | string>> & { failed?: Record<string, number> };
 
 /** The counters that one row of the table adds up. */
@@ -31,37 +32,63 @@ export function StatisticsPane({ api, say }: PaneProps): JSX.Element {
   const [days, setDays] = useState(7);
   const [group, setGroup] = useState<Group>("carrier");
   const [rows] = usePolled(() => read(api, days), [days], say);
-  const periods: [string, string][] = [["7", t("dayCount", { count: 7 })], ["1", t("today")], ["30", t("dayCount", { count: 30 })]];
+  const periods: [string, string][] = [
+    ["7", t("dayCount", { count: 7 })],
+    ["1", t("today")],
+    ["30", t("dayCount", { count: 30 })],
+  ];
 
   return (
     <>
       <div class="row-form">
-        <Field label={t("period")}><select onChange={(event) => setDays(Number(event.currentTarget.value))}>{options(periods)}</select></Field>
-        <Field label={t("groupedBy")}><select onChange={(event) => setGroup(event.currentTarget.value as Group)}>{options(GROUPS.map((name) => [name, t(name)]))}</select></Field>
+        <Field label={t("period")}>
+          <select onChange={(event) => setDays(Number(event.currentTarget.value))}>{options(periods)}</select>
+        </Field>
+        <Field label={t("groupedBy")}>
+          <select onChange={(event) => setGroup(event.currentTarget.value as Group)}>
+            {options(GROUPS.map((name) => [name, t(name)]))}
+          </select>
+        </Field>
       </div>
-      <Table label={t("smsStatistics")} columns={columns(group)} rows={rows && sums(rows, group)} rowKey={({ name }) => name} empty={t("nothingSent")} />
+      <Table
+        label={t("smsStatistics")}
+        columns={columns(group)}
+        rows={rows && sums(rows, group)}
+        rowKey={({ name }) => name}
+        empty={t("nothingSent")}
+      />
     </>
   );
 }
 
 async function read(api: Api, days: number): Promise<Counters[]> {
   const first = new Date(Date.now() - (days - 1) * DAY_MS).toISOString().slice(0, 10);
-  return (await readPages(ROWS_MAX, (day) => readPage<Counters>(api, `/v1/sms/statistics?from=${day || first}`, "rows"))).rows;
+  return (
+    await readPages(ROWS_MAX, (day) => readPage<Counters>(api, `/v1/sms/statistics?from=${day || first}`, "rows"))
+  ).rows;
 }
 
 function sums(rows: Counters[], group: Group): Sum[] {
-  const nameOf = (counters: Counters) => (group === "channel" ? channelOf(counters.channel) : (counters[group] ?? `(${t("none")})`));
-  const each = [...new Set(rows.map(nameOf))].sort().map((name) => ({ name, rows: rows.filter((counters) => nameOf(counters) === name) }));
+  const nameOf = (counters: Counters) =>
+    group === "channel" ? channelOf(counters.channel) : (counters[group] ?? `(${t("none")})`);
+  const each = [...new Set(rows.map(nameOf))]
+    .sort()
+    .map((name) => ({ name, rows: rows.filter((counters) => nameOf(counters) === name) }));
   return each.length > 1 ? [...each, { name: `(${t("all")})`, rows }] : each;
 }
 
 function columns(group: Group): Column<Sum>[] {
-  const total = (figure: Figure) => (sum: Sum) => sum.rows.reduce((all, counters) => all + Number(counters[figure] ?? 0), 0);
-  const count = (figure: "attempts" | "accepted" | "unanswered" | "overdue" | "parts"): Column<Sum> => ({ title: t(figure), value: total(figure) });
+  const total = (figure: Figure) => (sum: Sum) =>
+    sum.rows.reduce((all, counters) => all + Number(counters[figure] ?? 0), 0);
+  const count = (figure: "attempts" | "accepted" | "unanswered" | "overdue" | "parts"): Column<Sum> => ({
+    title: t(figure),
+    value: total(figure),
+  });
   const share = (figure: "delivered" | "deliveredQuickly"): Column<Sum> => ({
     title: t(figure),
     value: total(figure),
-    cell: (sum) => `${total(figure)(sum).toLocaleString(locale())} (${percent(total(figure)(sum), total("attempts")(sum))})`,
+    cell: (sum) =>
+      `${total(figure)(sum).toLocaleString(locale())} (${percent(total(figure)(sum), total("attempts")(sum))})`,
   });
 
   return [
@@ -81,6 +108,10 @@ function columns(group: Group): Column<Sum>[] {
 /** The causes with their numbers, the most frequent first. */
 function failures({ rows }: Sum): string {
   const failed = new Map<string, number>();
-  for (const [cause, times] of rows.flatMap((counters) => Object.entries(counters.failed ?? {}))) failed.set(cause, (failed.get(cause) ?? 0) + times);
-  return [...failed].sort(([, a], [, b]) => b - a).map(([cause, times]) => `${times} ${causeOf(cause)}`).join(", ");
+  for (const [cause, times] of rows.flatMap((counters) => Object.entries(counters.failed ?? {})))
+    failed.set(cause, (failed.get(cause) ?? 0) + times);
+  return [...failed]
+    .sort(([, a], [, b]) => b - a)
+    .map(([cause, times]) => `${times} ${causeOf(cause)}`)
+    .join(", ");
 }

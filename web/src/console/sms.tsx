@@ -35,10 +35,25 @@ export function SmsTab({ api, say }: TabProps): JSX.Element {
         <div class="sms">
           <nav aria-label={t("smsParts")}>
             {panes.map(([title]) => (
-              <button key={title} type="button" class={title === chosen ? "primary small" : "quiet small"} aria-pressed={title === chosen} onClick={() => choose(title)}>{title}</button>
+              <button
+                key={title}
+                type="button"
+                class={title === chosen ? "primary small" : "quiet small"}
+                aria-pressed={title === chosen}
+                onClick={() => choose(title)}
+              >
+                {title}
+              </button>
             ))}
           </nav>
-          {panes.map(([title, Pane]) => title === chosen && <section key={title} aria-label={title}><Pane api={api} say={say} status={status} /></section>)}
+          {panes.map(
+            ([title, Pane]) =>
+              title === chosen && (
+                <section key={title} aria-label={title}>
+                  <Pane api={api} say={say} status={status} />
+                </section>
+              ),
+          )}
         </div>
       )}
     </section>

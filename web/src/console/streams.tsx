@@ -18,7 +18,11 @@ import { StreamView } from "./live/stream_view";
 const NAME_PATTERN = "[A-Za-z0-9_\\-][A-Za-z0-9_.\\-]{0,127}";
 
 export function StreamsTab(props: TabProps): JSX.Element {
-  return <section aria-label={t("live")}>{props.path === "" ? <AllStreams {...props} /> : <StreamView key={props.path} {...props} />}</section>;
+  return (
+    <section aria-label={t("live")}>
+      {props.path === "" ? <AllStreams {...props} /> : <StreamView key={props.path} {...props} />}
+    </section>
+  );
 }
 
 function AllStreams({ api, say }: TabProps): JSX.Element {
@@ -28,7 +32,11 @@ function AllStreams({ api, say }: TabProps): JSX.Element {
   };
   const [lives, reload] = usePolled(load, [], say);
   const columns: Column<LiveStream>[] = [
-    shortColumn(t("stream"), ({ stream }) => stream, ({ stream }) => `#live/${stream}`),
+    shortColumn(
+      t("stream"),
+      ({ stream }) => stream,
+      ({ stream }) => `#live/${stream}`,
+    ),
     shortColumn(t("source"), sourceText),
     stateColumn(t("state"), stateOf, LOOKS),
     countColumn(t("viewers"), ({ viewers }) => viewers),
@@ -40,9 +48,17 @@ function AllStreams({ api, say }: TabProps): JSX.Element {
   // Targets, a failover and bans can be set before a stream is live, so any can be opened.
   return (
     <>
-      <Table label={t("live")} columns={columns} rows={lives} rowKey={({ stream }) => stream} empty={t("nothingLive")} />
+      <Table
+        label={t("live")}
+        columns={columns}
+        rows={lives}
+        rowKey={({ stream }) => stream}
+        empty={t("nothingLive")}
+      />
       <Form action={t("open")} work={(value) => location.assign(`#live/${value("stream")}`)} say={say}>
-        <Field label={t("anyStream")}><input name="stream" required pattern={NAME_PATTERN} autocapitalize="none" /></Field>
+        <Field label={t("anyStream")}>
+          <input name="stream" required pattern={NAME_PATTERN} autocapitalize="none" />
+        </Field>
       </Form>
       <Edges api={api} say={say} />
       <Bans api={api} say={say} />

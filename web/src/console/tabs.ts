@@ -21,7 +21,12 @@ export const TABS: Tab[] = [
   { name: "rooms", title: () => t("tabRooms"), load: async () => (await import("./rooms")).RoomsTab },
   { name: "history", title: () => t("tabHistory"), load: async () => (await import("./calls/tab")).HistoryTab },
   { name: "agents", title: () => t("tabAgents"), load: async () => (await import("./agents")).AgentsTab },
-  { name: "live", title: () => t("tabLive"), hasRange: "below", load: async () => (await import("./streams")).StreamsTab },
+  {
+    name: "live",
+    title: () => t("tabLive"),
+    hasRange: "below",
+    load: async () => (await import("./streams")).StreamsTab,
+  },
   { name: "library", title: () => t("tabLibrary"), load: async () => (await import("./library")).LibraryTab },
   { name: "tasks", title: () => t("tabTasks"), load: async () => (await import("./tasks")).TasksTab },
   { name: "pages", title: () => t("tabPages"), load: async () => (await import("./pages")).PagesTab },
@@ -33,6 +38,10 @@ export const TABS: Tab[] = [
   { name: "callbacks", title: () => t("tabCallbacks"), load: async () => (await import("./callbacks")).CallbacksTab },
   { name: "sms", title: () => t("tabSms"), load: async () => (await import("./sms")).SmsTab },
   { name: "nodes", title: () => t("tabNodes"), hasRange: true, load: async () => (await import("./nodes")).NodesTab },
-  { name: "operators", title: () => t("tabOperators"), load: async () => (await import("./operators/tab")).OperatorsTab },
+  {
+    name: "operators",
+    title: () => t("tabOperators"),
+    load: async () => (await import("./operators/tab")).OperatorsTab,
+  },
   { name: "trail", title: () => t("tabTrail"), load: async () => (await import("./operators/trail-tab")).TrailTab },
 ];

@@ -18,7 +18,9 @@ import { TaskTable } from "./media/task_table";
 const STATES = ["waiting", "running", "done", "failed", "cancelled"];
 
 export function TasksTab(props: TabProps): JSX.Element {
-  return <section aria-label={t("tasks")}>{props.path === "" ? <AllTasks {...props} /> : <OneTask {...props} />}</section>;
+  return (
+    <section aria-label={t("tasks")}>{props.path === "" ? <AllTasks {...props} /> : <OneTask {...props} />}</section>
+  );
 }
 
 function AllTasks({ api, say }: TabProps): JSX.Element {
@@ -27,9 +29,15 @@ function AllTasks({ api, say }: TabProps): JSX.Element {
 
   return (
     <>
-      <Drawer title={t("templatesAndOrchestrations")}><Catalog api={api} say={say} /></Drawer>
+      <Drawer title={t("templatesAndOrchestrations")}>
+        <Catalog api={api} say={say} />
+      </Drawer>
       <div class="row-form">
-        <Field label={t("state")}><select onChange={(event) => setState(event.currentTarget.value)}>{options([["", t("all")], ...wordChoices(STATES)])}</select></Field>
+        <Field label={t("state")}>
+          <select onChange={(event) => setState(event.currentTarget.value)}>
+            {options([["", t("all")], ...wordChoices(STATES)])}
+          </select>
+        </Field>
       </div>
       <TaskTable api={api} say={say} tasks={list.rows} changed={list.reload} />
       {list.buttons}
@@ -40,13 +48,17 @@ function AllTasks({ api, say }: TabProps): JSX.Element {
 function OneTask({ api, say, path: id }: TabProps): JSX.Element {
   const [task, reload] = usePolled(() => api.get<Task>(`/v1/tasks/${encodeURIComponent(id)}`), [id], say);
   const steps = numbered(task?.steps);
-  const made = ({ files }: Step) => [...new Set(files.map(({ role, object }) => (object ? placeName(object) : role)))].join("\n");
+  const made = ({ files }: Step) =>
+    [...new Set(files.map(({ role, object }) => (object ? placeName(object) : role)))].join("\n");
   const columns: Column<Step & { place: string }>[] = [
     { title: t("step"), value: ({ kind, template }) => `${kind} ${template ?? ""}` },
     progressColumn(),
     { title: t("attempts"), value: ({ attempts }) => attempts },
     { title: t("node"), value: ({ node }) => node },
-    { title: t("result"), cell: (step) => (step.fault ? <FaultView fault={step.fault} /> : <Prose text={made(step)} />) },
+    {
+      title: t("result"),
+      cell: (step) => (step.fault ? <FaultView fault={step.fault} /> : <Prose text={made(step)} />),
+    },
   ];
 
   return (
@@ -54,7 +66,10 @@ function OneTask({ api, say, path: id }: TabProps): JSX.Element {
       <a href="#tasks">{t("allTasks")}</a>
       <TaskTable api={api} say={say} tasks={task && [task]} changed={reload} />
       <Table label={t("steps")} columns={columns} rows={steps} rowKey={({ place }) => place} empty="" />
-      {steps?.map(({ report, place }) => report && <ReportView key={place} report={report} duration={task?.info?.duration ?? 0} />)}
+      {steps?.map(
+        ({ report, place }) =>
+          report && <ReportView key={place} report={report} duration={task?.info?.duration ?? 0} />,
+      )}
     </div>
   );
 }

@@ -39,7 +39,10 @@ export class ConsoleView {
 
   /** Shows the tab that the address names. */
   route(): void {
-    render(<Console api={this.api} gone={this.gone} address={location.hash.slice(1)} {...this.options} />, this.element);
+    render(
+      <Console api={this.api} gone={this.gone} address={location.hash.slice(1)} {...this.options} />,
+      this.element,
+    );
   }
 
   close(): void {
@@ -47,7 +50,13 @@ export class ConsoleView {
   }
 }
 
-function Console({ api, gone, address, account, offers }: Options & { api: Api; gone: Gone; address: string }): JSX.Element {
+function Console({
+  api,
+  gone,
+  address,
+  account,
+  offers,
+}: Options & { api: Api; gone: Gone; address: string }): JSX.Element {
   const tabs = TABS.filter(({ name }) => offers?.(name) ?? true);
   const [name, ...rest] = address.split("/");
   const tab = tabs.find((one) => one.name === name) ?? tabs[0];
@@ -55,7 +64,10 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
   // A problem belongs to the page on which it arose.
   const [said, setSaid] = useState<{ address: string; problem: unknown }>();
   useEffect(() => setSaid((last) => (last?.address === address ? last : undefined)), [address]);
-  const say = useCallback((problem: unknown) => (isAboutToken(problem) ? gone(problem) : setSaid({ address, problem })), [gone, address]);
+  const say = useCallback(
+    (problem: unknown) => (isAboutToken(problem) ? gone(problem) : setSaid({ address, problem })),
+    [gone, address],
+  );
   const problem = said?.address === address ? said.problem : undefined;
 
   const [health, healthProblem] = useHealth(api);
@@ -87,17 +99,23 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
         <h1>{t("console")}</h1>
         <Sums health={health} />
         {account}
-        <button type="button" class="quiet small" onClick={() => gone(undefined)}>{t("logOut")}</button>
+        <button type="button" class="quiet small" onClick={() => gone(undefined)}>
+          {t("logOut")}
+        </button>
       </header>
       <HealthLine health={health} problem={healthProblem} isOpen={tab?.name === "overview"} />
       <nav class="tabs" aria-label={t("tabs")}>
         {tabs.map((one) => (
-          <a key={one.name} class="tab" href={`#${one.name}`} aria-current={one === tab ? "page" : undefined}>{one.title()}</a>
+          <a key={one.name} class="tab" href={`#${one.name}`} aria-current={one === tab ? "page" : undefined}>
+            {one.title()}
+          </a>
         ))}
       </nav>
       <main class="console-main">
         <ProblemBox problem={problem === undefined ? undefined : problemOf(problem)} />
-        {(tab?.hasRange === "below" ? rest.length > 0 : tab?.hasRange) && <RangePicker range={range} choose={setRange} />}
+        {(tab?.hasRange === "below" ? rest.length > 0 : tab?.hasRange) && (
+          <RangePicker range={range} choose={setRange} />
+        )}
         {tab && <LoadedTab key={tab.name} tab={tab} api={api} say={say} path={decoded(rest.join("/"))} range={range} />}
       </main>
       <Drawn make={footer} />
@@ -108,7 +126,10 @@ function Console({ api, gone, address, account, offers }: Options & { api: Api; 
 function LoadedTab({ tab, ...props }: TabProps & { tab: Tab }): JSX.Element | null {
   const [loaded, setLoaded] = useState<{ Content: ComponentType<TabProps> } | "failed">();
   useEffect(() => {
-    withWords(tab.load()).then((Content) => setLoaded({ Content }), () => setLoaded("failed"));
+    withWords(tab.load()).then(
+      (Content) => setLoaded({ Content }),
+      () => setLoaded("failed"),
+    );
   }, [tab]);
 
   if (loaded === "failed") return <ProblemBox problem={{ title: t("tabFailed"), advice: t("tabFailedAdvice") }} />;

@@ -34,7 +34,8 @@ const RIGHT_TO_LEFT: readonly Language[] = ["ar"];
 /** Letters that run from right to left, and the controls that turn a text's direction. */
 const TURNS_TEXT = /[\u0590-\u08ff\u202a-\u202e]/;
 
-const chosenLocale: string = typeof document === "undefined" ? "en" : chooseLocale(wishedLanguage(), navigator.languages);
+const chosenLocale: string =
+  typeof document === "undefined" ? "en" : chooseLocale(wishedLanguage(), navigator.languages);
 const loading: Promise<void>[] = [];
 
 /** The locale for `Intl`, such as `en-GB`. */
@@ -65,7 +66,10 @@ export function chooseLocale(wished: string | undefined, preferred: readonly str
 }
 
 /** Makes an area's `t`, and begins to load its texts in the page's language. Without them it speaks English. */
-export function catalogue<const English extends Words>(english: English, loaders: Loaders<English>): Translate<English> {
+export function catalogue<const English extends Words>(
+  english: English,
+  loaders: Loaders<English>,
+): Translate<English> {
   let spoken: { words: Words; locale: string } = { words: english, locale: language() === "en" ? locale() : "en" };
 
   const wanted = language();
@@ -80,8 +84,15 @@ export function catalogue<const English extends Words>(english: English, loaders
 }
 
 /** A text with its values. A value is never searched for placeholders. */
-export function format(entry: string | Plural, inLocale: string, values: Readonly<Record<string, string | number>>): string {
-  const text = typeof entry === "string" ? entry : (entry[new Intl.PluralRules(inLocale).select(Number(values.count))] ?? entry.other);
+export function format(
+  entry: string | Plural,
+  inLocale: string,
+  values: Readonly<Record<string, string | number>>,
+): string {
+  const text =
+    typeof entry === "string"
+      ? entry
+      : (entry[new Intl.PluralRules(inLocale).select(Number(values.count))] ?? entry.other);
 
   return text.replace(/\{(\w+)\}/g, (placeholder: string, name: string) => {
     const value = values[name] ?? placeholder;

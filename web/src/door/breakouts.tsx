@@ -76,10 +76,22 @@ function OpeningForm({ state, start }: { state: DoorState; start: Start }): JSX.
     <form onSubmit={submit}>
       <label class="field">
         <span class="label">{t("roomCount")}</span>
-        <input type="number" name="count" required min={1} max={ROOMS_MAX} value={count} onInput={({ currentTarget }) => setCount(currentTarget.value)} />
+        <input
+          type="number"
+          name="count"
+          required
+          min={1}
+          max={ROOMS_MAX}
+          value={count}
+          onInput={({ currentTarget }) => setCount(currentTarget.value)}
+        />
       </label>
       <label class="door-choice">
-        <input type="checkbox" checked={distribute} onChange={({ currentTarget }) => setDistribute(currentTarget.checked)} />
+        <input
+          type="checkbox"
+          checked={distribute}
+          onChange={({ currentTarget }) => setDistribute(currentTarget.checked)}
+        />
         {t("distribute")}
       </label>
       <button type="submit" class="primary">
@@ -110,7 +122,12 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
         {room.room === state.call.room.name ? (
           <span class="note">{t("youAreHere")}</span>
         ) : (
-          <button type="button" class="quiet" aria-label={t("visitNamed", { room: titleOf(room) })} onClick={() => start(state.moveSelf(room.room).then(close))}>
+          <button
+            type="button"
+            class="quiet"
+            aria-label={t("visitNamed", { room: titleOf(room) })}
+            onClick={() => start(state.moveSelf(room.room).then(close))}
+          >
             {t("visit")}
           </button>
         )}
@@ -120,7 +137,11 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
         {people.map((person) => (
           <li class="door-row" key={person.identity}>
             <bdi>{nameOf(person)}</bdi>
-            <select aria-label={t("roomOf", { name: nameOf(person) })} value={room.room} onChange={({ currentTarget }) => start(state.move(person.identity, currentTarget.value))}>
+            <select
+              aria-label={t("roomOf", { name: nameOf(person) })}
+              value={room.room}
+              onChange={({ currentTarget }) => start(state.move(person.identity, currentTarget.value))}
+            >
               {rooms.map((choice) => (
                 <option key={choice.room} value={choice.room}>
                   {titleOf(choice)}

@@ -47,7 +47,8 @@ function hostItems(state: DoorState): MenuItem[] {
     await state.set({ waitingRoom: !waitingRoom });
     call.say(t(waitingRoom ? "waitingRoomOff" : "waitingRoomOn"));
   };
-  const showBreakouts = (): void => call.showDialog(t("breakouts"), (close) => <BreakoutDialog state={state} close={close} />);
+  const showBreakouts = (): void =>
+    call.showDialog(t("breakouts"), (close) => <BreakoutDialog state={state} close={close} />);
 
   return [
     { label: t("waitingRoom"), icon: "door", checked: waitingRoom, run: toggleWaitingRoom },

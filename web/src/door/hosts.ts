@@ -14,7 +14,11 @@ export function askRoom<T>(call: CallContext, method: string, path: string, body
 }
 
 /** Admits somebody, keeps them out, or takes their right to send sound. */
-export async function decide(call: CallContext, identity: string, change: { admitted: boolean } | { muted: boolean }): Promise<void> {
+export async function decide(
+  call: CallContext,
+  identity: string,
+  change: { admitted: boolean } | { muted: boolean },
+): Promise<void> {
   await askRoom(call, "PATCH", `visitors/${encodeURIComponent(identity)}`, change);
 }
 

@@ -46,7 +46,9 @@ export function HostInvite({ state }: { state: DoorState }): JSX.Element {
   useEffect(() => {
     // A hosts' link that comes late must not stand under the word "Guests".
     let isWanted = true;
-    start(askRoom<Link>(state.call, "POST", "invite-links", { role, validFor }).then((made) => isWanted && setLink(made)));
+    start(
+      askRoom<Link>(state.call, "POST", "invite-links", { role, validFor }).then((made) => isWanted && setLink(made)),
+    );
     return () => {
       isWanted = false;
     };
@@ -66,14 +68,21 @@ export function HostInvite({ state }: { state: DoorState }): JSX.Element {
       <div class="door-pair">
         <label class="field">
           <span class="label">{t("linkFor")}</span>
-          <select name="role" value={role} onChange={({ currentTarget }) => renew(() => setRole(currentTarget.value as Role))}>
+          <select
+            name="role"
+            value={role}
+            onChange={({ currentTarget }) => renew(() => setRole(currentTarget.value as Role))}
+          >
             <option value="guest">{t("guests")}</option>
             <option value="host">{t("hosts")}</option>
           </select>
         </label>
         <label class="field">
           <span class="label">{t("validFor")}</span>
-          <select value={validFor} onChange={({ currentTarget }) => renew(() => setValidFor(Number(currentTarget.value)))}>
+          <select
+            value={validFor}
+            onChange={({ currentTarget }) => renew(() => setValidFor(Number(currentTarget.value)))}
+          >
             {LIFETIMES.map(({ seconds, count, unit }) => (
               <option key={seconds} value={seconds}>
                 {count.toLocaleString(locale(), { style: "unit", unit, unitDisplay: "long" })}
@@ -84,7 +93,11 @@ export function HostInvite({ state }: { state: DoorState }): JSX.Element {
       </div>
       <LinkField link={link && addressOf(link)} note={link && noteOf(link, role)} />
       <label class="door-choice">
-        <input type="checkbox" checked={state.door.waitingRoom === true} onChange={({ currentTarget }) => start(state.set({ waitingRoom: currentTarget.checked }))} />
+        <input
+          type="checkbox"
+          checked={state.door.waitingRoom === true}
+          onChange={({ currentTarget }) => start(state.set({ waitingRoom: currentTarget.checked }))}
+        />
         {t("waitingRoomChoice")}
       </label>
       <RevokeButton key={role} role={role} revoke={revoke} start={start} />
@@ -102,16 +115,33 @@ function LinkField({ link, note }: { link: string | undefined; note?: string | u
     <>
       <label class="field">
         <span class="label">{t("link")}</span>
-        <input type="text" name="link" dir="ltr" readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+        <input
+          type="text"
+          name="link"
+          dir="ltr"
+          readOnly
+          value={text}
+          onFocus={({ currentTarget }) => currentTarget.select()}
+        />
       </label>
       {note !== undefined && <p class="note">{note}</p>}
       <div class="door-actions">
-        <button type="button" class="primary" disabled={link === undefined} onClick={() => void copy(text).then((isDone) => setCopied({ link: text, isDone }))}>
+        <button
+          type="button"
+          class="primary"
+          disabled={link === undefined}
+          onClick={() => void copy(text).then((isDone) => setCopied({ link: text, isDone }))}
+        >
           <Icon name="copy" />
           {t("copy")}
         </button>
         {"share" in navigator && (
-          <button type="button" class="quiet" disabled={link === undefined} onClick={() => void navigator.share({ url: text }).catch(() => {})}>
+          <button
+            type="button"
+            class="quiet"
+            disabled={link === undefined}
+            onClick={() => void navigator.share({ url: text }).catch(() => {})}
+          >
             {t("share")}
           </button>
         )}
@@ -124,7 +154,15 @@ function LinkField({ link, note }: { link: string | undefined; note?: string | u
 }
 
 /** It takes a second press, because links that were sent cannot be made to work again. */
-function RevokeButton({ role, revoke, start }: { role: Role; revoke: () => Promise<void>; start: (action: Promise<unknown>) => void }): JSX.Element {
+function RevokeButton({
+  role,
+  revoke,
+  start,
+}: {
+  role: Role;
+  revoke: () => Promise<void>;
+  start: (action: Promise<unknown>) => void;
+}): JSX.Element {
   const [step, setStep] = useState<"idle" | "asked" | "done">("idle");
   const press = (): void => {
     setStep(step === "asked" ? "idle" : "asked");
@@ -149,6 +187,9 @@ function addressOf({ token }: Link): string {
 }
 
 function noteOf({ expiresAt }: Link, role: Role): string {
-  const date = new Date(Number(expiresAt) * 1_000).toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" });
+  const date = new Date(Number(expiresAt) * 1_000).toLocaleString(locale(), {
+    dateStyle: "medium",
+    timeStyle: "short",
+  });
   return t(role === "guest" ? "guestLinkNote" : "hostLinkNote", { date });
 }

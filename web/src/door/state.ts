@@ -55,7 +55,10 @@ export class DoorState {
   private hasLookedForOwnRoom = false;
 
   constructor(readonly call: CallContext) {
-    call.room.on(RoomEvent.DataReceived, this.onData).on(RoomEvent.Reconnected, this.refreshSoon).on(RoomEvent.Moved, this.onMoved);
+    call.room
+      .on(RoomEvent.DataReceived, this.onData)
+      .on(RoomEvent.Reconnected, this.refreshSoon)
+      .on(RoomEvent.Moved, this.onMoved);
     this.timer = setInterval(() => {
       if (call.isHost() || this.isInBreakout() || this.breakouts === undefined) this.refreshSoon();
     }, ASK_EVERY_MS);
@@ -64,7 +67,10 @@ export class DoorState {
 
   close(): void {
     clearInterval(this.timer);
-    this.call.room.off(RoomEvent.DataReceived, this.onData).off(RoomEvent.Reconnected, this.refreshSoon).off(RoomEvent.Moved, this.onMoved);
+    this.call.room
+      .off(RoomEvent.DataReceived, this.onData)
+      .off(RoomEvent.Reconnected, this.refreshSoon)
+      .off(RoomEvent.Moved, this.onMoved);
   }
 
   /** Calls `listener` after each change, until the returned function is called. */
@@ -124,10 +130,17 @@ export class DoorState {
   }
 
   private async assign(identity: string, room: string): Promise<void> {
-    await withinLimit(() => askRoom(this.call, "PUT", `breakouts/participants/${encodeURIComponent(identity)}`, { room }));
+    await withinLimit(() =>
+      askRoom(this.call, "PUT", `breakouts/participants/${encodeURIComponent(identity)}`, { room }),
+    );
   }
 
-  private readonly onData = (_payload: Uint8Array, sender?: RemoteParticipant, _kind?: unknown, topic?: string): void => {
+  private readonly onData = (
+    _payload: Uint8Array,
+    sender?: RemoteParticipant,
+    _kind?: unknown,
+    topic?: string,
+  ): void => {
     if (topic === CHANGED_TOPIC && sender === undefined && this.call.isHost()) this.refreshSoon();
   };
 

@@ -72,11 +72,24 @@ export function WaitingList({ state }: { state: DoorState }): JSX.Element {
   );
 }
 
-function Decision({ state, visitor, admitted }: { state: DoorState; visitor: Visitor; admitted: boolean }): JSX.Element {
+function Decision({
+  state,
+  visitor,
+  admitted,
+}: {
+  state: DoorState;
+  visitor: Visitor;
+  admitted: boolean;
+}): JSX.Element {
   const label = t(admitted ? "admitNamed" : "denyNamed", { name: nameOf(visitor) });
 
   return (
-    <button type="button" class={admitted ? "primary" : "quiet"} aria-label={label} onClick={() => state.report(state.admit([visitor], admitted))}>
+    <button
+      type="button"
+      class={admitted ? "primary" : "quiet"}
+      aria-label={label}
+      onClick={() => state.report(state.admit([visitor], admitted))}
+    >
       {t(admitted ? "admit" : "deny")}
     </button>
   );

@@ -24,11 +24,16 @@ const TIMER_WORKER = "onmessage = ({ data }) => setTimeout(() => postMessage(0),
 export class BackgroundBlur implements TrackProcessor<Track.Kind.Video, VideoProcessorOptions> {
   readonly name = "background-blur";
   processedTrack?: MediaStreamTrack;
-  private readonly camera: HTMLVideoElement = Object.assign(document.createElement("video"), { muted: true, playsInline: true });
+  private readonly camera: HTMLVideoElement = Object.assign(document.createElement("video"), {
+    muted: true,
+    playsInline: true,
+  });
   private readonly small: CanvasRenderingContext2D = newCanvas(MODEL_SIZE);
   private readonly background: CanvasRenderingContext2D = newCanvas(BACKGROUND_SIZE);
   private readonly output: CanvasRenderingContext2D = newCanvas(MODEL_SIZE);
-  private readonly segmenter: SelfieSegmentation = new SelfieSegmentation({ locateFile: (name: string) => assetUrl(FILES[name.split(".").at(-1) ?? ""] ?? name) });
+  private readonly segmenter: SelfieSegmentation = new SelfieSegmentation({
+    locateFile: (name: string) => assetUrl(FILES[name.split(".").at(-1) ?? ""] ?? name),
+  });
   private input: MediaStreamTrack | undefined;
   private timer: Worker | undefined;
   private drawing: Promise<void> = Promise.resolve();
@@ -87,7 +92,8 @@ export class BackgroundBlur implements TrackProcessor<Track.Kind.Video, VideoPro
   private compose(mask: CanvasImageSource): void {
     const { videoWidth: width, videoHeight: height } = this.camera;
     if (width === 0) return;
-    if (this.output.canvas.width !== width || this.output.canvas.height !== height) Object.assign(this.output.canvas, { width, height });
+    if (this.output.canvas.width !== width || this.output.canvas.height !== height)
+      Object.assign(this.output.canvas, { width, height });
 
     this.background.imageSmoothingQuality = "high";
     this.background.filter = "blur(1px)";
@@ -106,7 +112,11 @@ function newCanvas(size: { width: number; height: number }): CanvasRenderingCont
 }
 
 /** Draws an image over a whole canvas. */
-function fill(context: CanvasRenderingContext2D, image: CanvasImageSource, operation: GlobalCompositeOperation = "copy"): void {
+function fill(
+  context: CanvasRenderingContext2D,
+  image: CanvasImageSource,
+  operation: GlobalCompositeOperation = "copy",
+): void {
   context.globalCompositeOperation = operation;
   context.drawImage(image, 0, 0, context.canvas.width, context.canvas.height);
 }

@@ -8,7 +8,11 @@ import { t } from "../words/effects";
 export function effectsFeature(call: CallContext): Feature {
   const changing = new Set<LocalTrack>();
 
-  const item = (track: LocalTrack | undefined, line: Pick<MenuItem, "label" | "icon">, start: () => Promise<void>): MenuItem[] => {
+  const item = (
+    track: LocalTrack | undefined,
+    line: Pick<MenuItem, "label" | "icon">,
+    start: () => Promise<void>,
+  ): MenuItem[] => {
     if (track === undefined || track.isMuted || changing.has(track)) return [];
     const checked = track.getProcessor() !== undefined;
 
@@ -32,8 +36,12 @@ export function effectsFeature(call: CallContext): Feature {
       const microphone = call.room.localParticipant.getTrackPublication(Track.Source.Microphone)?.audioTrack;
 
       const blur = async (): Promise<void> => camera?.setProcessor(new (await import("./blur")).BackgroundBlur());
-      const suppress = async (): Promise<void> => microphone?.setProcessor(new (await import("./noise")).NoiseSuppression());
-      return [...item(camera, { label: t("blur"), icon: "image" }, blur), ...item(microphone, { label: t("noise"), icon: "mic" }, suppress)];
+      const suppress = async (): Promise<void> =>
+        microphone?.setProcessor(new (await import("./noise")).NoiseSuppression());
+      return [
+        ...item(camera, { label: t("blur"), icon: "image" }, blur),
+        ...item(microphone, { label: t("noise"), icon: "mic" }, suppress),
+      ];
     },
   };
 }

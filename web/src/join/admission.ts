@@ -137,7 +137,9 @@ async function knock(token: string, fields: object): Promise<Answer> {
       keepalive: "cancel" in fields,
       signal: AbortSignal.timeout(ANSWER_MS),
     });
-    return response.ok ? ((await response.json()) as Answer) : { state: "failed", status: response.status, body: await response.text() };
+    return response.ok
+      ? ((await response.json()) as Answer)
+      : { state: "failed", status: response.status, body: await response.text() };
   } catch {
     return { state: "failed", status: 0, body: "" };
   }

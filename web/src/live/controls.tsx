@@ -75,12 +75,21 @@ export class LiveControls implements Feature {
     const { audience, mix, isPossible } = this.broadcast;
     if (!this.rights().direct || !isPossible) return [];
 
-    const record = () => ask(this.page, { title: t("recordQuestion"), text: t("recordText"), action: t("record"), run: () => this.setRecording(true) });
+    const record = () =>
+      ask(this.page, {
+        title: t("recordQuestion"),
+        text: t("recordText"),
+        action: t("record"),
+        run: () => this.setRecording(true),
+      });
     const recording: MenuItem =
       runs(mix) && mix.spec?.recording !== undefined
         ? { label: t("stopRecording"), icon: "record", run: () => this.setRecording(false) }
         : { label: t("record"), icon: "record", run: record };
-    return [recording, { label: t(isLive(audience, mix) ? "liveStream" : "goLive"), icon: "live", run: () => this.openDialog() }];
+    return [
+      recording,
+      { label: t(isLive(audience, mix) ? "liveStream" : "goLive"), icon: "live", run: () => this.openDialog() },
+    ];
   }
 
   mark(): JSX.Element {
@@ -117,7 +126,9 @@ export class LiveControls implements Feature {
         {waiting.length > 0 && (
           <ul class="asking" aria-label={t("askingViewers")}>
             {waiting.slice(0, SHOWN_MAX).map((one) => this.request(one))}
-            {waiting.length > SHOWN_MAX && <li class="banner">{t("moreAsk", { count: waiting.length - SHOWN_MAX })}</li>}
+            {waiting.length > SHOWN_MAX && (
+              <li class="banner">{t("moreAsk", { count: waiting.length - SHOWN_MAX })}</li>
+            )}
           </ul>
         )}
       </>
@@ -191,15 +202,26 @@ export class LiveControls implements Feature {
   }
 
   private request({ identity, name }: Asking): JSX.Element {
-    const answer = (work: () => Promise<void>) => () => void work().catch((error: Error) => this.page.say(error.message));
+    const answer = (work: () => Promise<void>) => () =>
+      void work().catch((error: Error) => this.page.say(error.message));
 
     return (
       <li key={identity} class="banner">
         <span>{t("asksToJoin", { name })}</span>
-        <button type="button" class="primary" aria-label={t("acceptName", { name })} onClick={answer(() => this.broadcast.admit(identity))}>
+        <button
+          type="button"
+          class="primary"
+          aria-label={t("acceptName", { name })}
+          onClick={answer(() => this.broadcast.admit(identity))}
+        >
           {t("accept")}
         </button>
-        <button type="button" class="quiet" aria-label={t("declineName", { name })} onClick={answer(() => this.broadcast.decline(identity))}>
+        <button
+          type="button"
+          class="quiet"
+          aria-label={t("declineName", { name })}
+          onClick={answer(() => this.broadcast.decline(identity))}
+        >
           {t("decline")}
         </button>
       </li>

@@ -33,7 +33,10 @@ export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
     return () => broadcast.watch(false);
   }, [broadcast]);
 
-  const held: Look = mix === undefined ? { layout: "grid", names: true, watermark: "" } : { layout: mix.spec?.layout ?? "grid", names: mix.spec?.names ?? false, watermark: mix.spec?.watermark ?? "" };
+  const held: Look =
+    mix === undefined
+      ? { layout: "grid", names: true, watermark: "" }
+      : { layout: mix.spec?.layout ?? "grid", names: mix.spec?.names ?? false, watermark: mix.spec?.watermark ?? "" };
   const look = { ...held, ...draft };
 
   const attempt = async (work: () => Promise<void>) => {
@@ -54,7 +57,8 @@ export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
     if (mix === undefined) return;
 
     // Whether it worked or not, the form then shows what the server has. Other fields may still be being edited.
-    const settle = (): void => setDraft((now) => Object.fromEntries(Object.entries(now).filter(([key]) => !(key in change))));
+    const settle = (): void =>
+      setDraft((now) => Object.fromEntries(Object.entries(now).filter(([key]) => !(key in change))));
     void attempt(() => broadcast.change(change)).then(settle);
   };
 
@@ -75,20 +79,38 @@ export function LiveForm({ broadcast }: { broadcast: Broadcast }): JSX.Element {
         {stateText(mix)}
       </p>
       <LookFields look={look} edit={edit} commit={commit} />
-      {mix === undefined ? <Before targets={targets} setTargets={setTargets} isBusy={isBusy} /> : <During mix={mix} stop={() => void attempt(() => broadcast.stop())} />}
+      {mix === undefined ? (
+        <Before targets={targets} setTargets={setTargets} isBusy={isBusy} />
+      ) : (
+        <During mix={mix} stop={() => void attempt(() => broadcast.stop())} />
+      )}
       <ProblemBox problem={problem} />
     </form>
   );
 }
 
-function LookFields({ look, edit, commit }: { look: Look; edit(change: Partial<Look>): void; commit(change: Partial<Look>): void }): JSX.Element {
+function LookFields({
+  look,
+  edit,
+  commit,
+}: {
+  look: Look;
+  edit(change: Partial<Look>): void;
+  commit(change: Partial<Look>): void;
+}): JSX.Element {
   return (
     <div class="live-part">
       <fieldset class="layouts">
         <legend class="hidden">{t("videoLayout")}</legend>
         {LAYOUTS.map((layout) => (
           <label key={layout} class="layout">
-            <input type="radio" name="layout" value={layout} checked={look.layout === layout} onChange={() => commit({ layout })} />
+            <input
+              type="radio"
+              name="layout"
+              value={layout}
+              checked={look.layout === layout}
+              onChange={() => commit({ layout })}
+            />
             <span class={`layout-drawing draw-${layout}`} aria-hidden="true">
               <i />
               <i />
@@ -100,7 +122,11 @@ function LookFields({ look, edit, commit }: { look: Look; edit(change: Partial<L
         ))}
       </fieldset>
       <label class="check">
-        <input type="checkbox" checked={look.names} onChange={({ currentTarget }) => commit({ names: currentTarget.checked })} />
+        <input
+          type="checkbox"
+          checked={look.names}
+          onChange={({ currentTarget }) => commit({ names: currentTarget.checked })}
+        />
         {t("namesInVideo")}
       </label>
       <label class="field">
@@ -119,7 +145,15 @@ function LookFields({ look, edit, commit }: { look: Look; edit(change: Partial<L
   );
 }
 
-function Before({ targets, setTargets, isBusy }: { targets: string; setTargets(text: string): void; isBusy: boolean }): JSX.Element {
+function Before({
+  targets,
+  setTargets,
+  isBusy,
+}: {
+  targets: string;
+  setTargets(text: string): void;
+  isBusy: boolean;
+}): JSX.Element {
   return (
     <div class="live-part">
       <details class="devices">
@@ -167,7 +201,13 @@ function During({ mix, stop }: { mix: Mix; stop(): void }): JSX.Element {
         {targets.map(({ url, state }) => (
           <li key={url}>
             <code dir="ltr">{url}</code>
-            <span>{t(state === "live" || state === "broken" || state === "timed_out" ? `target_${state}` : "target_connecting")}</span>
+            <span>
+              {t(
+                state === "live" || state === "broken" || state === "timed_out"
+                  ? `target_${state}`
+                  : "target_connecting",
+              )}
+            </span>
           </li>
         ))}
       </ul>

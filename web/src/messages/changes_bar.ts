@@ -31,7 +31,12 @@ export class ChangesBar {
 
     show(this.element, this.shown !== undefined);
     if (this.shown === undefined) return;
-    setText(this.text, refused === undefined ? t("changesWait") : `${t("changeRefused")} ${refusalText(refused.failureCode, refused.failure ?? "")}`);
+    setText(
+      this.text,
+      refused === undefined
+        ? t("changesWait")
+        : `${t("changeRefused")} ${refusalText(refused.failureCode, refused.failure ?? "")}`,
+    );
     setText(this.button, t(refused === undefined ? "takeBackChange" : "discard"));
   }
 }

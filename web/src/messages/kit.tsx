@@ -60,10 +60,22 @@ export function useWork(): Work {
 
 /** A line that screen readers read out when it changes. */
 export function Note({ text }: { text: string }): JSX.Element {
-  return <p class="note outcome" role="status">{text}</p>;
+  return (
+    <p class="note outcome" role="status">
+      {text}
+    </p>
+  );
 }
 
-export function Field({ label, note, children }: { label: string; note?: string; children: ComponentChildren }): JSX.Element {
+export function Field({
+  label,
+  note,
+  children,
+}: {
+  label: string;
+  note?: string;
+  children: ComponentChildren;
+}): JSX.Element {
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is among the children.
     <label class="field">
@@ -74,16 +86,40 @@ export function Field({ label, note, children }: { label: string; note?: string;
   );
 }
 
-export function Button({ text, press, look = "quiet" }: { text: string; press: () => void; look?: "quiet" | "primary" }): JSX.Element {
-  return <button type="button" class={`${look} small`} onClick={press}>{text}</button>;
+export function Button({
+  text,
+  press,
+  look = "quiet",
+}: {
+  text: string;
+  press: () => void;
+  look?: "quiet" | "primary";
+}): JSX.Element {
+  return (
+    <button type="button" class={`${look} small`} onClick={press}>
+      {text}
+    </button>
+  );
 }
 
 export function Submit({ text, look = "quiet" }: { text: string; look?: "quiet" | "primary" }): JSX.Element {
-  return <button type="submit" class={`${look} small`}>{text}</button>;
+  return (
+    <button type="submit" class={`${look} small`}>
+      {text}
+    </button>
+  );
 }
 
 /** A button for what cannot be taken back: it asks `question`, and wants a second press. */
-export function SureButton({ text, question, press }: { text: string; question: string; press: () => void }): JSX.Element {
+export function SureButton({
+  text,
+  question,
+  press,
+}: {
+  text: string;
+  question: string;
+  press: () => void;
+}): JSX.Element {
   const [isAsking, setAsking] = useState(false);
   useEffect(() => {
     const timer = isAsking ? setTimeout(() => setAsking(false), SURE_MS) : undefined;
@@ -98,11 +134,27 @@ export function SureButton({ text, question, press }: { text: string; question: 
 }
 
 /** A button that unfolds others under it, within a row of people. */
-export function Fold({ text, label, children }: { text: string; label: string; children: ComponentChildren }): JSX.Element {
+export function Fold({
+  text,
+  label,
+  children,
+}: {
+  text: string;
+  label: string;
+  children: ComponentChildren;
+}): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button type="button" class="quiet small" aria-label={label} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>{text}</button>
+      <button
+        type="button"
+        class="quiet small"
+        aria-label={label}
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        {text}
+      </button>
       {isOpen && <div class="deeds">{children}</div>}
     </>
   );
@@ -125,7 +177,9 @@ export function Person({ client, user, line = "" }: { client: Client; user: stri
   const name = client.name(user);
   return (
     <span class="person">
-      <span class="talk-name" dir="auto">{name}</span>
+      <span class="talk-name" dir="auto">
+        {name}
+      </span>
       <span class="talk-line">{[name === user ? "" : user, line].filter(Boolean).join(" · ")}</span>
     </span>
   );
@@ -139,7 +193,11 @@ export function Foreign({ element }: { element: HTMLElement }): JSX.Element {
 }
 
 /** Opens a modal dialog, which gives the focus back when it closes. `body` gets what closes it. */
-export function openSheet(title: string, body: (close: () => void) => JSX.Element, closed: () => void = () => {}): void {
+export function openSheet(
+  title: string,
+  body: (close: () => void) => JSX.Element,
+  closed: () => void = () => {},
+): void {
   const dialog = h("dialog", { class: "messages-sheet", attrs: { "aria-label": title } });
   const close = (): void => dialog.close();
   dialog.addEventListener("mousedown", ({ target }) => target === dialog && close());

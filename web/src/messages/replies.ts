@@ -34,7 +34,8 @@ export class RepliesBar {
 
   private async firstUnread(): Promise<number | undefined> {
     const { threads } = this.client;
-    const find = (): number | undefined => threads.list(this.id).find(({ following, unread }) => following && unread > 0)?.root;
+    const find = (): number | undefined =>
+      threads.list(this.id).find(({ following, unread }) => following && unread > 0)?.root;
 
     for (let hasMore = true; hasMore && find() === undefined; ) hasMore = await threads.more(this.id);
     return find();

@@ -24,7 +24,9 @@ export class UnreadLine {
 
   /** The message above which it stands. */
   firstOf(messages: Message[]): Message | undefined {
-    return this.isNeeded ? messages.find(({ seq, sender, gone }) => seq > this.after && sender !== "" && gone !== "GONE_HOW_DELETED") : undefined;
+    return this.isNeeded
+      ? messages.find(({ seq, sender, gone }) => seq > this.after && sender !== "" && gone !== "GONE_HOW_DELETED")
+      : undefined;
   }
 }
 
@@ -47,7 +49,11 @@ export class EndButton {
 
     const { bottom } = log.getBoundingClientRect();
     let count = 0;
-    for (let row = list.lastElementChild; row instanceof HTMLElement && row.getBoundingClientRect().top > bottom; row = row.previousElementSibling) {
+    for (
+      let row = list.lastElementChild;
+      row instanceof HTMLElement && row.getBoundingClientRect().top > bottom;
+      row = row.previousElementSibling
+    ) {
       if (Number(row.dataset.seq) <= read) break;
       if (row.dataset.seq !== undefined) count += 1;
     }

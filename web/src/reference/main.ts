@@ -85,7 +85,10 @@ function filter(sections: Section[]): void {
   }
 
   show(byId("introduction"), search.value.trim() === "");
-  setText(statusLine, sections.every(({ element }) => element.hidden) ? "No operation or schema has all of these words." : "");
+  setText(
+    statusLine,
+    sections.every(({ element }) => element.hidden) ? "No operation or schema has all of these words." : "",
+  );
 }
 
 /** Opens what a fragment names, even if the search hides it. */
@@ -125,7 +128,9 @@ async function showOperations(): Promise<void> {
 async function showProtoFiles(): Promise<void> {
   const response = await load("/docs/proto/");
   const paths = (await response.text()).trim().split("\n");
-  const links = paths.map((path) => h("a", { text: path.slice(path.lastIndexOf("/") + 1), attrs: { href: `proto/${path}` } }));
+  const links = paths.map((path) =>
+    h("a", { text: path.slice(path.lastIndexOf("/") + 1), attrs: { href: `proto/${path}` } }),
+  );
   byId("proto-files").append(...links.map((link) => h("li", {}, link)));
 }
 

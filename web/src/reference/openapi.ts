@@ -118,14 +118,16 @@ export function typeOf(given: Schema | undefined): TypePart[] {
   const name = referencedName(schema);
   if (name) return [{ schema: name }];
 
-  const choices = (schema.oneOf ?? schema.anyOf)?.map(typeOf) ?? [schema.type ?? "any"].flat().map((type) => plainType(type, schema));
+  const choices =
+    (schema.oneOf ?? schema.anyOf)?.map(typeOf) ?? [schema.type ?? "any"].flat().map((type) => plainType(type, schema));
   const distinct = new Map(choices.map((choice) => [JSON.stringify(choice), choice]));
   return [...distinct.values()].flatMap((choice, index) => (index === 0 ? choice : [" or ", ...choice]));
 }
 
 function plainType(type: string, schema: SchemaObject): TypePart[] {
   if (type === "array") return ["array of ", ...typeOf(schema.items)];
-  if (type === "object" && typeof schema.additionalProperties === "object") return ["map of ", ...typeOf(schema.additionalProperties)];
+  if (type === "object" && typeof schema.additionalProperties === "object")
+    return ["map of ", ...typeOf(schema.additionalProperties)];
   if (type === "string" && INTEGER_PATTERNS.includes(schema.pattern ?? "")) return ["integer as string"];
   if (type === "string" && schema.format === "binary") return ["bytes"];
   return [type];
@@ -185,5 +187,8 @@ export function curlCommand(operation: Operation, origin: string): string {
 /** Whether `text` has every word of a search, in any case. */
 export function matches(text: string, search: string): boolean {
   const lower = text.toLowerCase();
-  return search.toLowerCase().split(/\s+/).every((word) => lower.includes(word));
+  return search
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => lower.includes(word));
 }

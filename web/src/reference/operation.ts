@@ -29,7 +29,9 @@ export function operationDetails(operation: Operation, schemas: SchemaView, orig
 
   for (const [place, heading] of Object.entries(PARAMETER_HEADINGS)) {
     const here = parameters.filter((parameter) => parameter.in === place);
-    const table = schemas.table(here.map(({ name, schema, required, description }) => ({ name, schema, description, isRequired: required })));
+    const table = schemas.table(
+      here.map(({ name, schema, required, description }) => ({ name, schema, description, isRequired: required })),
+    );
     if (table) details.append(h("h3", { text: heading }), table);
   }
 
@@ -56,7 +58,11 @@ function distinctResponses(responses: Record<string, ApiResponse>): [string[], A
 
 function responseDetails(statuses: string[], response: ApiResponse, schemas: SchemaView): HTMLElement {
   const isRefusal = statuses.includes("default");
-  const headers = Object.entries(response.headers ?? {}).map(([name, { schema, description }]) => ({ name, schema, description }));
+  const headers = Object.entries(response.headers ?? {}).map(([name, { schema, description }]) => ({
+    name,
+    schema,
+    description,
+  }));
 
   return h(
     "div",
@@ -72,6 +78,11 @@ function responseDetails(statuses: string[], response: ApiResponse, schemas: Sch
 /** The type of each body, and its fields if there are `schemas` to draw them. */
 function bodies(content: Content, schemas: SchemaView | undefined): HTMLElement[] {
   return Object.entries(content).map(([mediaType, { schema }]) =>
-    h("div", {}, h("p", {}, typeLabel(schema), new Text(" as "), h("code", { text: mediaType })), schemas?.draw(schema)),
+    h(
+      "div",
+      {},
+      h("p", {}, typeLabel(schema), new Text(" as "), h("code", { text: mediaType })),
+      schemas?.draw(schema),
+    ),
   );
 }

@@ -30,7 +30,9 @@ export function lazyDetails(summary: HTMLElement, draw: () => HTMLElement): HTML
 /** A type in words, with a link to each schema that it names. */
 export function typeLabel(schema: Schema | undefined): HTMLElement {
   const parts = typeOf(schema).map((part) =>
-    typeof part === "string" ? new Text(part) : h("a", { text: part.schema, attrs: { href: `#${schemaId(part.schema)}` } }),
+    typeof part === "string"
+      ? new Text(part)
+      : h("a", { text: part.schema, attrs: { href: `#${schemaId(part.schema)}` } }),
   );
   return h("span", { class: "type" }, ...parts);
 }
@@ -42,8 +44,14 @@ export class SchemaView {
   draw(given: Schema | undefined): HTMLElement {
     const schema = this.resolve(given);
     const properties = Object.entries(schema.properties ?? {});
-    const fields = properties.map(([name, property]) => ({ name, schema: property, isRequired: schema.required?.includes(name) }));
-    const choices = alternatives(schema).map((choice) => h("li", {}, choice.properties ? undefined : typeLabel(choice), this.draw(choice)));
+    const fields = properties.map(([name, property]) => ({
+      name,
+      schema: property,
+      isRequired: schema.required?.includes(name),
+    }));
+    const choices = alternatives(schema).map((choice) =>
+      h("li", {}, choice.properties ? undefined : typeLabel(choice), this.draw(choice)),
+    );
     const isEmpty = schema.properties !== undefined && fields.length === 0;
 
     return h(
@@ -51,7 +59,9 @@ export class SchemaView {
       { class: "schema" },
       prose(describe(schema)),
       isEmpty ? prose("It has no fields.") : this.table(fields),
-      choices.length > 0 ? h("div", {}, prose("It is one of these:"), h("ul", { class: "choices" }, ...choices)) : undefined,
+      choices.length > 0
+        ? h("div", {}, prose("It is one of these:"), h("ul", { class: "choices" }, ...choices))
+        : undefined,
     );
   }
 
@@ -63,9 +73,15 @@ export class SchemaView {
     const required = isRequired ? h("span", { class: "required", text: "required" }) : undefined;
     const text = [description, describe(schema)].filter(Boolean).join(" ");
     const inner = this.inner(asObject(schema));
-    const nested = inner && lazyDetails(h("summary", { text: inner.enum ? "Values" : "Fields" }), () => this.draw(inner));
+    const nested =
+      inner && lazyDetails(h("summary", { text: inner.enum ? "Values" : "Fields" }), () => this.draw(inner));
 
-    return h("div", { class: "row" }, h("dt", {}, h("code", { text: name }), required), h("dd", {}, typeLabel(schema), prose(text), nested));
+    return h(
+      "div",
+      { class: "row" },
+      h("dt", {}, h("code", { text: name }), required),
+      h("dd", {}, typeLabel(schema), prose(text), nested),
+    );
   }
 
   /** What a field's row does not show: the schema behind its reference, its items or its alternatives. */

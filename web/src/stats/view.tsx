@@ -72,7 +72,11 @@ function pathText(path: Path | undefined): JSX.Element | string {
 function mainFacts({ video, figures }: StatsRow): (string | undefined)[] {
   const { kilobits, size, fps, loss } = figures;
   const picture = size === undefined || fps === undefined ? size : `${size} @ ${Math.round(fps)}`;
-  return [kilobits === undefined ? "…" : bitrateText(kilobits), video ? picture : undefined, t("loss", { percent: loss === undefined ? "–" : decimals(loss, 1) })];
+  return [
+    kilobits === undefined ? "…" : bitrateText(kilobits),
+    video ? picture : undefined,
+    t("loss", { percent: loss === undefined ? "–" : decimals(loss, 1) }),
+  ];
 }
 
 function detailFacts({ figures }: StatsRow): (string | undefined)[] {

@@ -74,7 +74,12 @@ test("a read that stays refused is reported once", async (context) => {
   context.mock.timers.enable({ apis: ["setTimeout"] });
   const refusals: unknown[] = [];
   const refuse = () => Promise.reject(new Refusal(401, "1005", "expired", ""));
-  const replica = new Replica({ read: refuse, send: refuse, changed: () => {}, refused: (error) => refusals.push(error) });
+  const replica = new Replica({
+    read: refuse,
+    send: refuse,
+    changed: () => {},
+    refused: (error) => refusals.push(error),
+  });
   void replica.reload();
 
   for (let round = 0; round < 6; round += 1) {
@@ -94,14 +99,25 @@ test("undo and redo keep to their page", () => {
   history.undo("1");
   history.redo("2");
   history.redo("1");
-  assert.deepEqual(edits.map(({ method, path }) => `${method} ${path}`), ["DELETE /pages/1/elements/a", "PUT /pages/1/elements/a"]);
+  assert.deepEqual(
+    edits.map(({ method, path }) => `${method} ${path}`),
+    ["DELETE /pages/1/elements/a", "PUT /pages/1/elements/a"],
+  );
 });
 
 test("a draft is shown only if the server would take its shape", () => {
   const read = (draft: unknown) => readDraft(new TextEncoder().encode(JSON.stringify(draft)));
   const good = element("a");
   assert.deepEqual(read(good), good);
-  for (const wrong of [{ kind: "text" }, { kind: "line" }, { color: "url(x)" }, { size: 1e9 }, { points: [1] }, { points: [1, 1e9] }, { points: "12" }]) {
+  for (const wrong of [
+    { kind: "text" },
+    { kind: "line" },
+    { color: "url(x)" },
+    { size: 1e9 },
+    { points: [1] },
+    { points: [1, 1e9] },
+    { points: "12" },
+  ]) {
     assert.equal(read({ ...good, shape: { ...good.shape, ...wrong } }), undefined, JSON.stringify(wrong));
   }
   assert.equal(read(null), undefined);

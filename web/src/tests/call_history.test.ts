@@ -6,11 +6,22 @@ import { incidentsOf, participantsOf, pointsOf, resolutionOf, type Session } fro
 import { trace } from "../console/kit/trace";
 
 function lost(identity: string, node: number, at: number): Session {
-  return { id: `PA_${identity}${at}`, identity, joinedAt: "1", stays: [], findings: [{ kind: "node_lost", value: node, from: String(at) }] };
+  return {
+    id: `PA_${identity}${at}`,
+    identity,
+    joinedAt: "1",
+    stays: [],
+    findings: [{ kind: "node_lost", value: node, from: String(at) }],
+  };
 }
 
 test("the death of a node is told once, with all whom it hit", () => {
-  const sessions = [lost("pupil", 2, 9_000), lost("teacher", 2, 1_000), lost("guest", 3, 2_000), lost("teacher", 2, 500_000)];
+  const sessions = [
+    lost("pupil", 2, 9_000),
+    lost("teacher", 2, 1_000),
+    lost("guest", 3, 2_000),
+    lost("teacher", 2, 500_000),
+  ];
   const told = incidentsOf(participantsOf(sessions)).map(({ value, names }) => `${value}: ${names}`);
   assert.deepEqual(told, ["2: teacher,pupil", "3: guest", "2: teacher"]);
 });
@@ -18,8 +29,15 @@ test("the death of a node is told once, with all whom it hit", () => {
 test("a chart's line runs through a long sample, and breaks where there is none", () => {
   const span = { from: 0, to: 3_600_000 };
   const { stepMs, gapMs } = resolutionOf(span);
-  const samples = [{ at: "0", durationMs: "600000" }, { at: "600000", durationMs: "5000" }, { at: "700000", durationMs: "5000" }];
+  const samples = [
+    { at: "0", durationMs: "600000" },
+    { at: "600000", durationMs: "5000" },
+    { at: "700000", durationMs: "5000" },
+  ];
 
-  const path = trace(pointsOf(samples, () => 1, stepMs), { ...span, top: 1, gapMs });
+  const path = trace(
+    pointsOf(samples, () => 1, stepMs),
+    { ...span, top: 1, gapMs },
+  );
   assert.equal(path.match(/M/g)?.length, 2);
 });

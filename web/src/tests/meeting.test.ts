@@ -8,7 +8,9 @@ import { Digest } from "../call/meeting/digest";
 import { frameOf, moved, SCALE_MAX, WHOLE } from "../call/zoom";
 import { isLive, type Mix, onlyRecords, RECORDING_ALONE_NAMES } from "../live/model";
 
-const order = (tickets: Record<string, string | undefined>) => [...handPlaces(Object.entries(tickets).map(([identity, ticket]) => ({ identity, ticket }))).keys()];
+const order = (tickets: Record<string, string | undefined>) => [
+  ...handPlaces(Object.entries(tickets).map(([identity, ticket]) => ({ identity, ticket }))).keys(),
+];
 
 test("a hand goes up behind those that are up, and hands at once are ordered by identity", () => {
   assert.equal(nextTicket([undefined, ""]), "1");
@@ -17,7 +19,8 @@ test("a hand goes up behind those that are up, and hands at once are ordered by 
 });
 
 test("a value that is no ticket does not get ahead", () => {
-  for (const value of ["0", "-1", "1e-9", "yes", "9".repeat(30)]) assert.deepEqual(order({ a: value, b: "7" }), ["b", "a"]);
+  for (const value of ["0", "-1", "1e-9", "yes", "9".repeat(30)])
+    assert.deepEqual(order({ a: value, b: "7" }), ["b", "a"]);
 });
 
 const BOX = { width: 800, height: 600 };
@@ -26,7 +29,12 @@ test("the point under the pointer stays there while the screen is enlarged", () 
   assert.deepEqual(frameOf(BOX, 2, WHOLE), { x: 0, y: 100, width: 800, height: 400 });
 
   const pointer = { x: 200, y: 250 };
-  assert.deepEqual(frameOf(BOX, 2, moved(BOX, 2, WHOLE, pointer, pointer, 4)), { x: -600, y: -350, width: 3200, height: 1600 });
+  assert.deepEqual(frameOf(BOX, 2, moved(BOX, 2, WHOLE, pointer, pointer, 4)), {
+    x: -600,
+    y: -350,
+    width: 3200,
+    height: 1600,
+  });
 });
 
 test("a screen cannot be dragged out of its tile, or be made smaller than it", () => {
@@ -37,7 +45,11 @@ test("a screen cannot be dragged out of its tile, or be made smaller than it", (
 });
 
 test("a caption is corrected in its place, taken back, cut and forgotten", () => {
-  const said = (...lines: [string, string][]) => lines.reduce<CaptionLine[]>((all, [key, text], at) => withLine(all, { key, name: key === "teacher" ? key : "pupil", text, at }), []);
+  const said = (...lines: [string, string][]) =>
+    lines.reduce<CaptionLine[]>(
+      (all, [key, text], at) => withLine(all, { key, name: key === "teacher" ? key : "pupil", text, at }),
+      [],
+    );
   const texts = (lines: CaptionLine[]) => lines.map(({ text }) => text);
 
   assert.deepEqual(texts(said(["a", "mourning"], ["b", "hello"], ["a", "morning"])), ["morning", "hello"]);
@@ -64,9 +76,17 @@ test("fifty arrivals make two sentences", ({ mock }) => {
 
 test("a call is live from the start of a broadcast, and never by a recording alone", () => {
   const recorded = { recording: true };
-  assert.deepEqual([{}, recorded, { onAir: true }, { ...recorded, live: true }].map((audience) => isLive(audience, undefined)), [false, false, true, true]);
+  assert.deepEqual(
+    [{}, recorded, { onAir: true }, { ...recorded, live: true }].map((audience) => isLive(audience, undefined)),
+    [false, false, true, true],
+  );
 
-  const alone: Mix = { id: "", stream: "", state: "live", spec: { onAir: false, recording: { names: RECORDING_ALONE_NAMES } } };
+  const alone: Mix = {
+    id: "",
+    stream: "",
+    state: "live",
+    spec: { onAir: false, recording: { names: RECORDING_ALONE_NAMES } },
+  };
   const beside: Mix = { ...alone, spec: { onAir: true, recording: {} } };
   assert.deepEqual([alone, beside, { ...alone, targets: [{ url: "" }] }].map(onlyRecords), [true, false, false]);
   assert.deepEqual([isLive(recorded, alone), isLive(recorded, beside)], [false, true]);

@@ -7,7 +7,9 @@ import { choosePresence, keptPresence, type Presence } from "../messages/presenc
 
 test("a kept status is restored for who chose it, and not for the browser's next user", async () => {
   const items = new Map<string, string>();
-  Object.defineProperty(globalThis, "localStorage", { value: { getItem: items.get.bind(items), setItem: items.set.bind(items) } });
+  Object.defineProperty(globalThis, "localStorage", {
+    value: { getItem: items.get.bind(items), setItem: items.set.bind(items) },
+  });
   const client = { user: "pupil", status: async () => {} } as unknown as Client;
   const chosen: Presence = { status: "STATUS_AWAY", text: "At the doctor's" };
 

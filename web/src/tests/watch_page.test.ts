@@ -14,7 +14,9 @@ const MINUTE = 60_000;
 
 test("a stream that is not live says when it starts, that it is late, or how long it lasted", () => {
   const advice = (times: Record<string, number>): string => {
-    const wire = Object.fromEntries(Object.entries(times).map(([name, minutes]) => [name, String(NOW + minutes * MINUTE)]));
+    const wire = Object.fromEntries(
+      Object.entries(times).map(([name, minutes]) => [name, String(NOW + minutes * MINUTE)]),
+    );
     return noticeOf({ kind: "waiting" }, readCard(wire), NOW)?.advice ?? "";
   };
   assert.match(advice({ startsAt: 20 }), /^Starts .*\(in 20 minutes\)\.$/);
@@ -35,25 +37,38 @@ test("a call's name outlasts its stream and its chat does not, and a stream that
 test("what is shared has the signature but no ticket, and a title stays inside its attribute", () => {
   const place = parsePlace("/watch/show", "?txSecret=a&txTime=b&ticket=mine&way=hls");
   assert.equal(sharedLink("https://a.example", place), "https://a.example/watch/show?txSecret=a&txTime=b");
-  assert.match(embedCode("", place, '" onload="x'), /^<iframe src="\/embed\/live\/show\?txSecret=a&amp;txTime=b" title="&quot; onload=&quot;x" /);
+  assert.match(
+    embedCode("", place, '" onload="x'),
+    /^<iframe src="\/embed\/live\/show\?txSecret=a&amp;txTime=b" title="&quot; onload=&quot;x" /,
+  );
 });
 
 test("qualities, files and cues are read from a stream's playlists", () => {
-  const all = "#EXT-X-STREAM-INF:RESOLUTION=720x1280\nindex.m3u8?k\n#EXT-X-STREAM-INF:RESOLUTION=360x640\n360/index.m3u8?k\n";
+  const all =
+    "#EXT-X-STREAM-INF:RESOLUTION=720x1280\nindex.m3u8?k\n#EXT-X-STREAM-INF:RESOLUTION=360x640\n360/index.m3u8?k\n";
   assert.deepEqual(readQualities(all), { source: 720, renditions: [360] });
   assert.deepEqual(readQualities("{}"), { source: undefined, renditions: [] });
   assert.deepEqual(readSegments("#EXTINF:2,\na-7.vtt?k=v\n#EXT-X-ENDLIST\n"), ["a-7.vtt"]);
-  assert.deepEqual(readCues("WEBVTT\n\n00:01:02.500 --> 00:01:04.000\n&amp;lt; is\n&lt;\n\n"), [{ start: 62.5, end: 64, text: "&lt; is\n<" }]);
+  assert.deepEqual(readCues("WEBVTT\n\n00:01:02.500 --> 00:01:04.000\n&amp;lt; is\n&lt;\n\n"), [
+    { start: 62.5, end: 64, text: "&lt; is\n<" },
+  ]);
 });
 
 test("only the server deletes lines, and a replay adds none", () => {
-  const said = (sender: string, at: number): LiveMessage => ({ sender, at, offset: at, guest: true, content: { text: { text: `${sender} ${at}` } } });
+  const said = (sender: string, at: number): LiveMessage => ({
+    sender,
+    at,
+    offset: at,
+    guest: true,
+    content: { text: { text: `${sender} ${at}` } },
+  });
   const deletion = (who: string, at: number, system: boolean): LiveMessage => {
     const data = Buffer.from(JSON.stringify({ who, guest: true, at })).toString("base64");
     return { system, offset: 9, content: { custom: { kind: "stoa.deleted", data } } };
   };
   const batch = [said("a", 1), said("ü", 2), said("ü", 3)];
-  const after = (...more: LiveMessage[]): string[] => withBatch(withBatch([], batch, ""), more, "").map(({ text }) => text);
+  const after = (...more: LiveMessage[]): string[] =>
+    withBatch(withBatch([], batch, ""), more, "").map(({ text }) => text);
 
   assert.deepEqual(after(...batch, deletion("a", 0, false)), ["a 1", "ü 2", "ü 3"]);
   assert.deepEqual(after(deletion("ü", 2, true)), ["a 1", "ü 3"]);

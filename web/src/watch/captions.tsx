@@ -67,7 +67,8 @@ class CaptionReader {
 
     for (const name of fresh) {
       const cues = readCues(await this.fetch(name));
-      const isNew = (cue: Cue): boolean => !this.lastCues.some(({ start, text }) => start === cue.start && text === cue.text);
+      const isNew = (cue: Cue): boolean =>
+        !this.lastCues.some(({ start, text }) => start === cue.start && text === cue.text);
       this.waiting = [...this.waiting, ...cues.filter(isNew)].slice(-WAITING_MAX);
       this.lastCues = cues;
     }

@@ -32,13 +32,28 @@ type Times = "startsAt" | "startedAt" | "endedAt";
 /** The API leaves out what is empty, and writes times as strings. */
 type WireCard = Partial<Omit<Card, Times> & Record<Times, string>>;
 
-const EMPTY = { title: "", description: "", chat: false, room: "", call: false, live: false, viewers: 0, reminderToken: "" };
+const EMPTY = {
+  title: "",
+  description: "",
+  chat: false,
+  room: "",
+  call: false,
+  live: false,
+  viewers: 0,
+  reminderToken: "",
+};
 
 /** The card after an answer. A call's name outlasts its stream; its chat ends with it. */
 export function readCard(wire: WireCard, before?: Card): Card {
-  const times = { startsAt: Number(wire.startsAt ?? 0), startedAt: Number(wire.startedAt ?? 0), endedAt: Number(wire.endedAt ?? 0) };
+  const times = {
+    startsAt: Number(wire.startsAt ?? 0),
+    startedAt: Number(wire.startedAt ?? 0),
+    endedAt: Number(wire.endedAt ?? 0),
+  };
   const card = { ...EMPTY, ...wire, ...times };
-  return before?.call === true && !card.call && !card.live ? { ...card, call: true, chat: false, room: before.room } : card;
+  return before?.call === true && !card.call && !card.live
+    ? { ...card, call: true, chat: false, room: before.room }
+    : card;
 }
 
 /** The path of a stream's card, without a signature. */

@@ -30,14 +30,20 @@ export function noticeOf(state: State, card: Card | undefined, now: number): Pro
 /** A duration in hours and minutes, such as `1 hr 5 min`. */
 export function durationText(ms: number): string {
   const minutes = Math.max(1, Math.round(ms / MINUTE_MS));
-  const parts = [["hour", Math.floor(minutes / 60)], ["minute", minutes % 60]] as const;
-  const texts = parts.filter(([, count]) => count > 0).map(([unit, count]) => count.toLocaleString(locale(), { style: "unit", unit }));
+  const parts = [
+    ["hour", Math.floor(minutes / 60)],
+    ["minute", minutes % 60],
+  ] as const;
+  const texts = parts
+    .filter(([, count]) => count > 0)
+    .map(([unit, count]) => count.toLocaleString(locale(), { style: "unit", unit }));
   return new Intl.ListFormat(locale(), { type: "unit", style: "narrow" }).format(texts);
 }
 
 function offAir(wasSeen: boolean, card: Card | undefined, now: number): Problem {
   const { startsAt = 0, startedAt = 0, endedAt = 0 } = card ?? {};
-  const begins = startsAt > now ? t("begins", { date: dateText(startsAt), relative: relativeText(startsAt - now) }) : undefined;
+  const begins =
+    startsAt > now ? t("begins", { date: dateText(startsAt), relative: relativeText(startsAt - now) }) : undefined;
 
   if (wasSeen || (endedAt > 0 && begins === undefined)) {
     const lasted = endedAt > 0 ? t("lasted", { duration: durationText(endedAt - startedAt) }) : t("mayGoOn");
@@ -45,11 +51,20 @@ function offAir(wasSeen: boolean, card: Card | undefined, now: number): Problem 
   }
 
   const isLate = now - startsAt < LATE_MS_MAX;
-  return { title: t("notLive"), advice: begins ?? (isLate ? t("late", { date: dateText(startsAt) }) : t("startsItself")) };
+  return {
+    title: t("notLive"),
+    advice: begins ?? (isLate ? t("late", { date: dateText(startsAt) }) : t("startsItself")),
+  };
 }
 
 function dateText(at: number): string {
-  return new Date(at).toLocaleString(locale(), { weekday: "long", day: "numeric", month: "long", hour: "numeric", minute: "2-digit" });
+  return new Date(at).toLocaleString(locale(), {
+    weekday: "long",
+    day: "numeric",
+    month: "long",
+    hour: "numeric",
+    minute: "2-digit",
+  });
 }
 
 function relativeText(ms: number): string {

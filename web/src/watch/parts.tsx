@@ -52,10 +52,24 @@ interface RoundButtonProps {
 }
 
 /** A button that shows only an icon. */
-export function RoundButton({ icon, label, shortcut, pressed, class: extra = "", onClick }: RoundButtonProps): JSX.Element {
+export function RoundButton({
+  icon,
+  label,
+  shortcut,
+  pressed,
+  class: extra = "",
+  onClick,
+}: RoundButtonProps): JSX.Element {
   const title = shortcut === undefined ? label : `${label} (${shortcut})`;
   return (
-    <button type="button" class={`round ${extra}`} aria-label={label} title={title} aria-pressed={pressed} onClick={onClick}>
+    <button
+      type="button"
+      class={`round ${extra}`}
+      aria-label={label}
+      title={title}
+      aria-pressed={pressed}
+      onClick={onClick}
+    >
       <Icon name={icon} />
     </button>
   );

@@ -33,7 +33,11 @@ export class Playback {
       if (this.player.state.kind === "playing") this.past.watch();
       changed();
     });
-    this.past = new Past(video, place, { leave: () => this.player.close(), comeBack: () => this.player.restart(), changed });
+    this.past = new Past(video, place, {
+      leave: () => this.player.close(),
+      comeBack: () => this.player.restart(),
+      changed,
+    });
   }
 
   /** From 0 to 1; 0 while it is muted. */
@@ -71,7 +75,9 @@ export class Playback {
   }
 
   toggleInset(): void {
-    const toggled = document.pictureInPictureElement ? document.exitPictureInPicture() : this.video.requestPictureInPicture();
+    const toggled = document.pictureInPictureElement
+      ? document.exitPictureInPicture()
+      : this.video.requestPictureInPicture();
     toggled.catch(() => {});
   }
 
@@ -79,7 +85,10 @@ export class Playback {
     if (document.fullscreenElement) {
       void document.exitFullscreen();
     } else if (document.fullscreenEnabled) {
-      this.video.closest(".screen")?.requestFullscreen().catch(() => {});
+      this.video
+        .closest(".screen")
+        ?.requestFullscreen()
+        .catch(() => {});
     } else {
       // An iPhone has it for videos only.
       (this.video as { webkitEnterFullscreen?: () => void }).webkitEnterFullscreen?.();

@@ -19,7 +19,10 @@ export function TellMe({ place, token }: { place: Place; token: string }): JSX.E
 
   useEffect(() => {
     // Without a key the server sends no Web Push, and nothing is offered.
-    api.get<{ vapidPublicKey?: string }>(PATH).then(({ vapidPublicKey }) => setKey(vapidPublicKey), () => {});
+    api.get<{ vapidPublicKey?: string }>(PATH).then(
+      ({ vapidPublicKey }) => setKey(vapidPublicKey),
+      () => {},
+    );
     isWaiting(api, place).then(setIsSet, () => {});
   }, []);
 
@@ -56,9 +59,12 @@ async function register(api: Api, place: Place, key: string): Promise<void> {
   const script = `${ownBase()}/watch-worker.js?${new URLSearchParams({ text: t("hasBegun") })}`;
   const { pushManager } = await activated(await navigator.serviceWorker.register(script, { scope: scope() }));
 
-  const applicationServerKey = Uint8Array.from(atob(key.replaceAll("-", "+").replaceAll("_", "/")), (char) => char.charCodeAt(0));
+  const applicationServerKey = Uint8Array.from(atob(key.replaceAll("-", "+").replaceAll("_", "/")), (char) =>
+    char.charCodeAt(0),
+  );
   const known = await pushManager.getSubscription();
-  if (known !== null && new Uint8Array(known.options.applicationServerKey ?? []).join() !== applicationServerKey.join()) await known.unsubscribe();
+  if (known !== null && new Uint8Array(known.options.applicationServerKey ?? []).join() !== applicationServerKey.join())
+    await known.unsubscribe();
 
   await put(api, place, await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey }));
   remember(`watch.reminder.${place.stream}`, "1");

@@ -37,12 +37,22 @@ export function Screen({ playback, card, children }: Props): JSX.Element {
   const isPlaying = state.kind === "playing";
   const isSoundOnly = isPlaying && !past.isOpen && video.videoWidth === 0;
   const isOffAir = state.kind === "waiting" || state.kind === "ended";
-  const notice: Problem | undefined = isSoundOnly ? { title: t("audioOnly"), advice: t("noVideo") } : noticeOf(state, card, Date.now());
+  const notice: Problem | undefined = isSoundOnly
+    ? { title: t("audioOnly"), advice: t("noVideo") }
+    : noticeOf(state, card, Date.now());
 
   return (
-    <div class="screen" ref={screen} data-state={isSoundOnly ? "sound" : state.kind} data-way={isPlaying ? state.way : undefined} data-calm={isCalm ? "" : undefined}>
+    <div
+      class="screen"
+      ref={screen}
+      data-state={isSoundOnly ? "sound" : state.kind}
+      data-way={isPlaying ? state.way : undefined}
+      data-calm={isCalm ? "" : undefined}
+    >
       <Slot make={() => video} />
-      {isPlaying && playback.isSharpened && upscaler && <upscaler.Upscaled video={video} failed={() => playback.setSharpened(false)} />}
+      {isPlaying && playback.isSharpened && upscaler && (
+        <upscaler.Upscaled video={video} failed={() => playback.setSharpened(false)} />
+      )}
       {isStarting && still && <still.Still place={playback.place} />}
       <div class="screen-words" hidden={notice === undefined || past.isOpen}>
         {(state.kind === "connecting" || state.kind === "broken") && <span class="screen-spinner" />}
@@ -55,7 +65,12 @@ export function Screen({ playback, card, children }: Props): JSX.Element {
       </div>
       {isPlaying && !past.isOpen && playback.hasCaptions && captions && <captions.Captions place={playback.place} />}
       {hasStats && stats && <stats.Figures playback={playback} />}
-      <button type="button" class="primary screen-wake" hidden={!blocked && !(silenced && isPlaying)} onClick={() => player.wake()}>
+      <button
+        type="button"
+        class="primary screen-wake"
+        hidden={!blocked && !(silenced && isPlaying)}
+        onClick={() => player.wake()}
+      >
         <Icon name={blocked ? "play" : "sound"} />
         {blocked ? t("play") : t("audioOn")}
       </button>

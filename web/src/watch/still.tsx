@@ -17,5 +17,13 @@ export function Still({ place }: { place: Place }): JSX.Element | null {
   }, []);
 
   if (stage === "early") return null;
-  return <img class="screen-still" alt="" src={fileUrl(ownBase(), place, "still.jpg")} hidden={stage !== "loaded"} onLoad={() => setStage("loaded")} />;
+  return (
+    <img
+      class="screen-still"
+      alt=""
+      src={fileUrl(ownBase(), place, "still.jpg")}
+      hidden={stage !== "loaded"}
+      onLoad={() => setStage("loaded")}
+    />
+  );
 }

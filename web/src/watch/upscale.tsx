@@ -104,7 +104,10 @@ function follow(video: HTMLVideoElement, canvas: HTMLCanvasElement, failed: () =
 /** Makes the program and the texture current. False: the shaders did not compile. */
 function prepare(gl: WebGL2RenderingContext): boolean {
   const program = gl.createProgram();
-  for (const [kind, source] of [[gl.VERTEX_SHADER, VERTEX_SHADER], [gl.FRAGMENT_SHADER, FRAGMENT_SHADER]] as const) {
+  for (const [kind, source] of [
+    [gl.VERTEX_SHADER, VERTEX_SHADER],
+    [gl.FRAGMENT_SHADER, FRAGMENT_SHADER],
+  ] as const) {
     const shader = gl.createShader(kind);
     if (shader === null) return false;
     gl.shaderSource(shader, source);

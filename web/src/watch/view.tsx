@@ -50,7 +50,10 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
   const chatRoom = card?.chat ? card.room : undefined;
   const talk = usePart(() => import("./chat/panel"), chatRoom !== undefined);
   useEffect(() => {
-    const opened = talk && chatRoom !== undefined ? new talk.Chat(place, hostToken, { changed: redraw, invited, note: setNote }) : undefined;
+    const opened =
+      talk && chatRoom !== undefined
+        ? new talk.Chat(place, hostToken, { changed: redraw, invited, note: setNote })
+        : undefined;
     setChat(opened);
     return () => opened?.close();
   }, [talk, chatRoom]);
@@ -85,7 +88,12 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
               <Icon name="link" />
               {t("share")}
             </button>
-            <button type="button" class="quiet" hidden={hostToken === undefined || card?.call !== false} onClick={() => setDialog("edit")}>
+            <button
+              type="button"
+              class="quiet"
+              hidden={hostToken === undefined || card?.call !== false}
+              onClick={() => setDialog("edit")}
+            >
               {t("edit")}
             </button>
           </div>
@@ -101,7 +109,9 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
         </div>
         {talk && chat && <talk.ChatPanel chat={chat} />}
         {dialog === "share" && share && <share.Share place={place} title={title} close={close} />}
-        {dialog === "edit" && edit && card && hostToken && <edit.Edit place={place} card={card} token={hostToken} saved={() => setEdits(edits + 1)} close={close} />}
+        {dialog === "edit" && edit && card && hostToken && (
+          <edit.Edit place={place} card={card} token={hostToken} saved={() => setEdits(edits + 1)} close={close} />
+        )}
       </main>
     </>
   );

@@ -16,11 +16,17 @@ interface Tab {
 
 declare const self: {
   registration: ServiceWorkerRegistration;
-  clients: { matchAll(which: { includeUncontrolled: boolean }): Promise<Tab[]>; openWindow(url: string): Promise<unknown> };
+  clients: {
+    matchAll(which: { includeUncontrolled: boolean }): Promise<Tab[]>;
+    openWindow(url: string): Promise<unknown>;
+  };
   skipWaiting(): Promise<void>;
   addEventListener(type: "install", listener: () => void): void;
   addEventListener(type: "push", listener: (event: Push) => void): void;
-  addEventListener(type: "notificationclick", listener: (event: Extendable & { notification: Notification }) => void): void;
+  addEventListener(
+    type: "notificationclick",
+    listener: (event: Extendable & { notification: Notification }) => void,
+  ): void;
 };
 
 self.addEventListener("install", () => void self.skipWaiting());

@@ -17,7 +17,8 @@ export async function keepPage(scope: string): Promise<void> {
   // During an upgrade, the page may come from a node of another build.
   if (!page.ok || !(await page.clone().text()).includes(PAGE_FILES[0] ?? "")) return;
   // The page goes in last, so a cache that has it is complete.
-  if ((await cache.match(scope, { ignoreVary: true })) === undefined) await cache.addAll(PAGE_FILES.map((path) => scope + path));
+  if ((await cache.match(scope, { ignoreVary: true })) === undefined)
+    await cache.addAll(PAGE_FILES.map((path) => scope + path));
   await cache.put(scope, page);
 
   for (const name of await caches.keys()) {
@@ -32,7 +33,8 @@ export function responseFor(request: Request, scope: string): Promise<Response> 
   if (request.method !== "GET") return undefined;
 
   // The installed app begins at the bare address, whose page links to the messages.
-  if (request.mode === "navigate") return url === scope && (search === "" || hash.startsWith("#messages")) ? networkFirst(request, scope) : undefined;
+  if (request.mode === "navigate")
+    return url === scope && (search === "" || hash.startsWith("#messages")) ? networkFirst(request, scope) : undefined;
   // The name of an asset has the hash of its content, so a cached one is never stale.
   return url.startsWith(`${scope}assets/`) ? cached(url).then((found) => found ?? fetch(request)) : undefined;
 }

@@ -80,7 +80,8 @@ export class Commands {
 
   unwatch({ conversation, thread }) {
     this.#watched.delete(`${conversation}/${thread}`);
-    if (![...this.#watched.values()].some((other) => other.conversation === conversation)) this.#client.leave(conversation);
+    if (![...this.#watched.values()].some((other) => other.conversation === conversation))
+      this.#client.leave(conversation);
   }
 
   watchThreads({ conversation }) {
@@ -118,11 +119,14 @@ export class Commands {
   recall = ({ conversation, seq }) => this.#client.recall(conversation, seq);
   hide = ({ conversation, seq }) => this.#client.hide(conversation, seq);
   react = ({ conversation, seq, reaction, remove }) => this.#client.react(conversation, seq, reaction, remove);
-  markRead = ({ conversation, thread }) => (thread ? this.#client.threads.read(conversation, thread) : this.#client.read(conversation));
+  markRead = ({ conversation, thread }) =>
+    thread ? this.#client.threads.read(conversation, thread) : this.#client.read(conversation);
   pin = ({ conversation, on }) => this.#client.settings.pin(conversation, on);
   mute = ({ conversation, on }) => this.#client.settings.mute(conversation, on);
   draft = ({ conversation, text }) => this.#client.settings.draft(conversation, text);
-  schedule = async ({ conversation, text, at }) => ({ cmid: toHex(await this.#client.scheduled.add(conversation, at, textContent(text))) });
+  schedule = async ({ conversation, text, at }) => ({
+    cmid: toHex(await this.#client.scheduled.add(conversation, at, textContent(text))),
+  });
   cancelScheduled = ({ cmid }) => this.#client.scheduled.cancel(fromHex(cmid));
   createGroup = async ({ name, members }) => ({ conversation: await this.#client.createGroup(name, members) });
   requestFriend = async ({ user }) => void (await this.#client.roster.request(user));
@@ -130,7 +134,8 @@ export class Commands {
   setPresence = ({ status }) => this.#client.status(`STATUS_${status.toUpperCase()}`);
   joinLive = ({ room }) => this.#client.live.join(room);
   sendLive = ({ room, text }) => this.#client.live.send(room, textContent(text));
-  setPushToken = ({ provider, token }) => this.#client.pushTargets.register({ kind: `PUSH_KIND_${provider.toUpperCase()}`, token });
+  setPushToken = ({ provider, token }) =>
+    this.#client.pushTargets.register({ kind: `PUSH_KIND_${provider.toUpperCase()}`, token });
 
   watchPresence({ users }) {
     this.#presenceOf = users;
@@ -154,11 +159,23 @@ export class Commands {
       unread: list.reduce((sum, { unread }) => sum + unread, 0),
       conversations: list.slice(0, this.#rows).map((conversation) => conversationRow(client, conversation)),
       timelines: [...this.#watched.values()].map((target) => ({ ...target, messages: timeline(client, target) })),
-      threads: threads.map(({ root, replies, unread, following }) => ({ conversation: this.#threadsOf, root, replies, unread, following })),
+      threads: threads.map(({ root, replies, unread, following }) => ({
+        conversation: this.#threadsOf,
+        root,
+        replies,
+        unread,
+        following,
+      })),
       friends: [...client.roster.friends.keys()],
       friendRequests: [...client.roster.incoming.keys()],
-      scheduled: client.scheduled.messages.map(({ conversation, cmid, content }) => ({ conversation, cmid: toHex(cmid), text: describe(content).text })),
-      presence: Object.fromEntries(this.#presenceOf.map((user) => [user, client.roster.status(user).replace("STATUS_", "").toLowerCase()])),
+      scheduled: client.scheduled.messages.map(({ conversation, cmid, content }) => ({
+        conversation,
+        cmid: toHex(cmid),
+        text: describe(content).text,
+      })),
+      presence: Object.fromEntries(
+        this.#presenceOf.map((user) => [user, client.roster.status(user).replace("STATUS_", "").toLowerCase()]),
+      ),
       live: Object.fromEntries([...client.live.rooms].map(([room, { messages }]) => [room, messages.map(liveRow)])),
     };
   }
@@ -206,16 +223,37 @@ const liveRow = ({ sender, content }) => ({ sender, text: describe(content).text
 
 function conversationRow(client, { id, title, unread, threadUnread, mentioned, pinned, draft, last, peer, cursors }) {
   const { read: peerRead, delivered: peerDelivered } = cursors.get(peer) ?? {};
-  return { id, title, unread, threadUnread, mentioned, pinned, muted: client.muted(id), draft, last: describe(last?.content).text, peerRead, peerDelivered };
+  return {
+    id,
+    title,
+    unread,
+    threadUnread,
+    mentioned,
+    pinned,
+    muted: client.muted(id),
+    draft,
+    last: describe(last?.content).text,
+    peerRead,
+    peerDelivered,
+  };
 }
 
 function timeline(client, { conversation: id, thread }) {
   const conversation = client.conversation(id);
   const shown = conversation.timeline(thread).filter(({ gone }) => !gone || gone === "GONE_HOW_RECALLED");
 
-  const sent = shown.map(({ seq, cmid, sender, content, edited, replyTo, reactions, ownReactions, replies }) => (
-    { status: "sent", seq, cmid: toHex(cmid), sender, ...describe(content), edited, replyTo, reactions, ownReactions, replies }
-  ));
+  const sent = shown.map(({ seq, cmid, sender, content, edited, replyTo, reactions, ownReactions, replies }) => ({
+    status: "sent",
+    seq,
+    cmid: toHex(cmid),
+    sender,
+    ...describe(content),
+    edited,
+    replyTo,
+    reactions,
+    ownReactions,
+    replies,
+  }));
   const unsent = conversation.unsent(thread).map(({ cmid, content, options, failure, failureName }) => ({
     status: failure ? "failed" : "pending",
     cmid: toHex(cmid),

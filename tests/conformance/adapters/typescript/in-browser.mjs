@@ -8,6 +8,7 @@ window.commands = new Commands({
   log: console.error,
   token: () => window.runnerToken(),
   store: (folder, user) => new IndexedDbStore(folder, user),
-  readFile: async (path) => new Blob([Uint8Array.from(atob(await window.runnerReadFile(path)), (byte) => byte.charCodeAt(0))]),
+  readFile: async (path) =>
+    new Blob([Uint8Array.from(atob(await window.runnerReadFile(path)), (byte) => byte.charCodeAt(0))]),
   writeFile: async (path, blob) => window.runnerWriteFile(path, [...new Uint8Array(await blob.arrayBuffer())]),
 });

@@ -8,7 +8,21 @@ import { origin } from "./ingest.mjs";
 export const CLASSIFIER_KEY = "key-of-the-classifier";
 
 async function redness(jpeg) {
-  const pixel = ["-v", "error", "-f", "jpeg_pipe", "-i", "-", "-vf", "scale=1:1", "-pix_fmt", "rgb24", "-f", "rawvideo", "-"];
+  const pixel = [
+    "-v",
+    "error",
+    "-f",
+    "jpeg_pipe",
+    "-i",
+    "-",
+    "-vf",
+    "scale=1:1",
+    "-pix_fmt",
+    "rgb24",
+    "-f",
+    "rawvideo",
+    "-",
+  ];
   const decoding = run("ffmpeg", pixel, { encoding: "buffer" });
   decoding.child.stdin.end(jpeg);
   return (await decoding).stdout[0] / 255;
@@ -50,7 +64,11 @@ export async function startClassifier() {
 
 /** Five blue seconds, of which the last two have a colour. */
 export function endingIn(colour) {
-  return film(`${colour}.mp4`, { seconds: 5, video: `color=blue:s=160x90:r=5,drawbox=c=${colour}:t=fill:enable='gte(t,3)'`, more: ["-g", "5"] });
+  return film(`${colour}.mp4`, {
+    seconds: 5,
+    video: `color=blue:s=160x90:r=5,drawbox=c=${colour}:t=fill:enable='gte(t,3)'`,
+    more: ["-g", "5"],
+  });
 }
 
 /** For `until`: the asset, once the classifier has given its verdict. */

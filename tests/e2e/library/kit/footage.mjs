@@ -48,7 +48,15 @@ const logOf = async (...args) => (await run("ffmpeg", ["-hide_banner", "-nostdin
 /** The `psnr` or `ssim` of two videos, frame by frame, after `filters`; `before` is for the second alone. */
 export async function compare(metric, one, other, filters = "null", before = "null") {
   const common = `${filters},settb=1,setpts=N`;
-  const log = await logOf("-i", one, "-i", other, "-an", "-lavfi", `[0:v:0]${common}[a];[1:v:0]${before},${common}[b];[a][b]${metric}=shortest=1`);
+  const log = await logOf(
+    "-i",
+    one,
+    "-i",
+    other,
+    "-an",
+    "-lavfi",
+    `[0:v:0]${common}[a];[1:v:0]${before},${common}[b];[a][b]${metric}=shortest=1`,
+  );
   const [, value] = /(?:average|All):(\S+)/.exec(log);
   return value === "inf" ? Infinity : Number(value);
 }
@@ -61,7 +69,9 @@ export async function loudnessOf(path, track = 0) {
 
 /** The samples of the first channel. */
 export async function samplesOf(path) {
-  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-af", "pan=mono|c0=c0", "-f", "f32le", "-"], { encoding: "buffer" });
+  const { stdout } = await run("ffmpeg", ["-v", "error", "-i", path, "-af", "pan=mono|c0=c0", "-f", "f32le", "-"], {
+    encoding: "buffer",
+  });
   return new Float32Array(Uint8Array.from(stdout).buffer);
 }
 

@@ -14,12 +14,18 @@ export const SIGNED_PLAY = {
   STOA_PUSH__PRIVATE_NETWORKS: "true",
 };
 
-const TIME = Math.floor(Date.now() / 1000 + 3_600).toString(16).toUpperCase();
+const TIME = Math.floor(Date.now() / 1000 + 3_600)
+  .toString(16)
+  .toUpperCase();
 
-export const signature = (stream) => `txSecret=${createHash("md5").update(PLAY_KEY + stream + TIME).digest("hex")}&txTime=${TIME}`;
+export const signature = (stream) =>
+  `txSecret=${createHash("md5")
+    .update(PLAY_KEY + stream + TIME)
+    .digest("hex")}&txTime=${TIME}`;
 export const rtmp = (node, stream) => `rtmp://127.0.0.1:${node.base + 11}/live/${stream}`;
 export const roomOf = (stream) => `stoa.stream.${stream}`;
 export const hostToken = (stream) => token({ roomAdmin: true, room: roomOf(stream) }, { identity: "host" });
 
-export const putCard = async (node, stream, body) => ok(node, "PUT", `/streams/${stream}/card`, { token: await hostToken(stream), body });
+export const putCard = async (node, stream, body) =>
+  ok(node, "PUT", `/streams/${stream}/card`, { token: await hostToken(stream), body });
 export const readCard = (node, stream) => ok(node, "GET", `/streams/${stream}/card?${signature(stream)}`);

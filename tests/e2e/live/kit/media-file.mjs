@@ -51,7 +51,9 @@ export async function amplitudes(input, candidates) {
   const { stdout } = await run("ffmpeg", ["-v", "error", ...input, ...raw], BUFFER);
   const samples = Array.from({ length: stdout.length / 4 }, (_, at) => stdout.readFloatLE(4 * at));
   const length = SAMPLES_PER_SECOND / 10;
-  const tenths = Array.from({ length: samples.length / length }, (_, at) => samples.slice(at * length, (at + 1) * length));
+  const tenths = Array.from({ length: samples.length / length }, (_, at) =>
+    samples.slice(at * length, (at + 1) * length),
+  );
   return candidates.map((hertz) => tenths.map((tenth) => amplitude(tenth, hertz)).sort((a, b) => b - a)[1]);
 }
 

@@ -14,13 +14,16 @@ const TRACKS = { pictures: 0, sound: 1, audioPackets: 2 };
 export class Player extends Tool {
   constructor(url) {
     const input = "-v error -threads 1 -analyzeduration 500000 -fpsprobesize 0";
-    const output = "-map 0:v:0 -map 0:a:0 -map 0:a:0 -c:a:1 copy -threads 1 -fps_mode passthrough -enc_time_base:v 1:1000 -flush_packets 1";
+    const output =
+      "-map 0:v:0 -map 0:a:0 -map 0:a:0 -c:a:1 copy -threads 1 -fps_mode passthrough -enc_time_base:v 1:1000 -flush_packets 1";
     super("ffmpeg", [...input.split(" "), "-i", url, ...output.split(" "), "-f", "framemd5", "-"]);
     this.identity = url;
   }
 
   checksums(track) {
-    const lines = Buffer.concat(this.out).toString().matchAll(new RegExp(`^${TRACKS[track]},.*? ([0-9a-f]{32})`, "gm"));
+    const lines = Buffer.concat(this.out)
+      .toString()
+      .matchAll(new RegExp(`^${TRACKS[track]},.*? ([0-9a-f]{32})`, "gm"));
     return [...lines].map(([, checksum]) => checksum);
   }
 
@@ -28,9 +31,13 @@ export class Player extends Tool {
   async plays(frames = 10) {
     const count = (track) => {
       if (this.child.exitCode === null) return this.checksums(track).length;
-      throw Object.assign(new Error(`the player of ${this.identity} has ended: ${this.log.join("\n")}`), { fatal: true });
+      throw Object.assign(new Error(`the player of ${this.identity} has ended: ${this.log.join("\n")}`), {
+        fatal: true,
+      });
     };
-    await Promise.all(["pictures", "sound"].map((track) => grows(`${track} of ${this.identity}`, () => count(track), frames)));
+    await Promise.all(
+      ["pictures", "sound"].map((track) => grows(`${track} of ${this.identity}`, () => count(track), frames)),
+    );
     assert.deepEqual(this.log, [], this.identity);
     return this;
   }

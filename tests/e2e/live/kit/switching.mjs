@@ -18,7 +18,11 @@ const IS_FLASH = "between(mod(t,0.6),0.19,0.31)";
 const H264 = ["-c:v", "libx264", "-preset", "ultrafast", "-tune", "zerolatency"];
 
 /** A back end that manages streams and the library. */
-export const backEnd = (node) => new LibraryClient(node, jwt.sign({ library: "write", video: { roomRecord: true } }, SECRET, { issuer: KEY, expiresIn: "2h" }));
+export const backEnd = (node) =>
+  new LibraryClient(
+    node,
+    jwt.sign({ library: "write", video: { roomRecord: true } }, SECRET, { issuer: KEY, expiresIn: "2h" }),
+  );
 
 function content(colour, { size = "160x120", hertz = 48_000, coder = H264, pace = [] } = {}) {
   const video = `color=${RGB[colour]}:s=${size}:r=25,drawbox=x=iw/2:c=white:t=fill:enable='${IS_FLASH}'`;
@@ -121,7 +125,8 @@ export class Screen {
 
   #until(what, look) {
     return until(what, () => {
-      if (!this.isConnected) throw Object.assign(new Error(`${this.script} was disconnected after ${this.colours}`), { fatal: true });
+      if (!this.isConnected)
+        throw Object.assign(new Error(`${this.script} was disconnected after ${this.colours}`), { fatal: true });
       return look();
     });
   }
@@ -173,7 +178,17 @@ export async function capture(url, name) {
 
 /** The time and the value of a measurement of each frame, by the file's own timestamps. */
 async function measured(path, args, key) {
-  const { stderr } = await run("ffmpeg", ["-hide_banner", "-nostats", "-copyts", "-i", path, ...args, "-f", "null", "-"]);
+  const { stderr } = await run("ffmpeg", [
+    "-hide_banner",
+    "-nostats",
+    "-copyts",
+    "-i",
+    path,
+    ...args,
+    "-f",
+    "null",
+    "-",
+  ]);
   const found = stderr.matchAll(new RegExp(`pts_time:(\\S+)\\s+\\[.*?\\] ${key}=(\\S+)`, "g"));
   return [...found].map(([, time, value]) => ({ time: Number(time), value: Number(value) }));
 }
@@ -185,12 +200,18 @@ async function measured(path, args, key) {
 export async function beepsAfterFlashes(path) {
   const luma = "lavfi.signalstats.YAVG";
   const level = "lavfi.astats.Overall.Peak_level";
-  const frames = await measured(path, ["-an", "-vf", `crop=iw/4:ih/2:iw*5/8,signalstats,metadata=print:key=${luma}`], luma);
+  const frames = await measured(
+    path,
+    ["-an", "-vf", `crop=iw/4:ih/2:iw*5/8,signalstats,metadata=print:key=${luma}`],
+    luma,
+  );
   const sounds = await measured(path, ["-vn", "-af", `astats=metadata=1:reset=1,ametadata=print:key=${level}`], level);
 
-  const beginnings = (all, isOn) => all.flatMap((one, at) => (at > 0 && isOn(one) && !isOn(all[at - 1]) ? [{ ...one, at }] : []));
+  const beginnings = (all, isOn) =>
+    all.flatMap((one, at) => (at > 0 && isOn(one) && !isOn(all[at - 1]) ? [{ ...one, at }] : []));
   const beeps = beginnings(sounds, ({ value }) => value > -20);
-  const isWhole = ({ at, time }) => frames[at + 5]?.time - time < 0.21 && Math.abs(frames[at + 5].value - frames[at - 1].value) < 8;
+  const isWhole = ({ at, time }) =>
+    frames[at + 5]?.time - time < 0.21 && Math.abs(frames[at + 5].value - frames[at - 1].value) < 8;
   const flashes = beginnings(frames, ({ value }) => value > 220).filter(isWhole);
   const nearest = ({ time }) => beeps.map((beep) => beep.time - time).sort((a, b) => Math.abs(a) - Math.abs(b))[0];
   return flashes.map(nearest);

@@ -46,7 +46,8 @@ export class Arrivals {
     this.since = undefined;
     this.moved();
     for (const conversation of this.conversations.all.values()) {
-      if (conversation.announced !== undefined) this.move(conversation, { ...conversation.announced, isDoubtful: true });
+      if (conversation.announced !== undefined)
+        this.move(conversation, { ...conversation.announced, isDoubtful: true });
     }
   }
 
@@ -109,7 +110,8 @@ export class Arrivals {
     const read = Math.min(conversation.head, this.starts.get(id) ?? conversation.confirmed.read);
     const since = await this.sinceIn(conversation);
     const start = since === undefined ? read : await this.lastBefore(id, read, since);
-    const wasAnnounced = ({ at, seq }: Message): boolean => announced !== undefined && (at < announced.at || (at === announced.at && seq <= announced.seq));
+    const wasAnnounced = ({ at, seq }: Message): boolean =>
+      announced !== undefined && (at < announced.at || (at === announced.at && seq <= announced.seq));
 
     const threads = await this.unreadThreads(conversation);
     const replies: Message[] = [];
@@ -119,7 +121,8 @@ export class Arrivals {
     if (conversation.announced !== announced || conversation.head < start || this.isPaused) return async () => true;
     this.starts.delete(id);
     this.move(conversation, { seq: start, at: announced?.at ?? 0 });
-    for (const reply of replies.filter((one) => !wasAnnounced(one)).sort((a, b) => a.seq - b.seq)) this.announce(conversation, reply);
+    for (const reply of replies.filter((one) => !wasAnnounced(one)).sort((a, b) => a.seq - b.seq))
+      this.announce(conversation, reply);
 
     const { head } = conversation;
     const cursors = new Map(threads.map(({ root, read }) => [long(root), long(read)]));
@@ -130,7 +133,9 @@ export class Arrivals {
 
       if (!cursors.has(thread)) {
         // A thread that is refused counts as unread, or it would hold up the conversation for ever.
-        const fetched = await this.context.requestInBackground("threadGet", { conversation: id, root: String(thread) }).catch(() => undefined);
+        const fetched = await this.context
+          .requestInBackground("threadGet", { conversation: id, root: String(thread) })
+          .catch(() => undefined);
         cursors.set(thread, long(fetched?.read));
       }
       return seq > (cursors.get(thread) ?? 0);
@@ -154,7 +159,12 @@ export class Arrivals {
   /** The last message up to `high` that is from before `time`, or 0. */
   private async lastBefore(id: string, high: number, time: number): Promise<number> {
     for (let from = high; from > 0; ) {
-      const { messages = [], next } = await this.context.requestInBackground("pull", { conversation: id, from: String(from), down: true, limit: PAGE });
+      const { messages = [], next } = await this.context.requestInBackground("pull", {
+        conversation: id,
+        from: String(from),
+        down: true,
+        limit: PAGE,
+      });
       const earlier = messages.filter(({ at }) => long(at) < time).map(({ seq }) => long(seq));
       if (earlier.length > 0) return Math.max(...earlier);
       from = long(next);
@@ -167,7 +177,11 @@ export class Arrivals {
     let missing = confirmed.threadUnread;
     let after = "";
     while (missing > 0) {
-      const { threads = [], next = "" } = await this.context.requestInBackground("threadList", { conversation: id, after, limit: PAGE });
+      const { threads = [], next = "" } = await this.context.requestInBackground("threadList", {
+        conversation: id,
+        after,
+        limit: PAGE,
+      });
       for (const thread of threads.filter(({ following, unread }) => following === true && long(unread) > 0)) {
         found.push(thread);
         missing -= long(thread.unread);
@@ -181,7 +195,12 @@ export class Arrivals {
   private async repliesUpTo({ conversation, root, read }: WireThread, high: number): Promise<Message[]> {
     const replies: Message[] = [];
     for (let from = long(read) + 1; from <= high; ) {
-      const page = await this.context.requestInBackground("pull", { conversation, thread: root, from: String(from), limit: PAGE });
+      const page = await this.context.requestInBackground("pull", {
+        conversation,
+        thread: root,
+        from: String(from),
+        limit: PAGE,
+      });
       replies.push(...(page.messages ?? []).map(readMessage).filter(({ seq }) => seq <= high));
       from = page.next === undefined ? high + 1 : long(page.next);
     }
@@ -189,11 +208,19 @@ export class Arrivals {
   }
 
   /** False when there is no more to do. */
-  private async announcePage(conversation: Conversation, isNew: (message: Message) => Promise<boolean>): Promise<boolean> {
+  private async announcePage(
+    conversation: Conversation,
+    isNew: (message: Message) => Promise<boolean>,
+  ): Promise<boolean> {
     const { id, announced, head } = conversation;
-    if (announced === undefined || announced.isDoubtful === true || announced.seq >= head || this.isPaused) return false;
+    if (announced === undefined || announced.isDoubtful === true || announced.seq >= head || this.isPaused)
+      return false;
 
-    const page = await this.context.requestInBackground("pull", { conversation: id, from: String(announced.seq + 1), limit: PAGE });
+    const page = await this.context.requestInBackground("pull", {
+      conversation: id,
+      from: String(announced.seq + 1),
+      limit: PAGE,
+    });
     const high = Math.min(head, page.next === undefined ? long(page.head) : long(page.next) - 1);
     const messages = (page.messages ?? []).map(readMessage).filter(({ seq }) => seq <= high);
     const fresh: Message[] = [];
@@ -215,7 +242,8 @@ export class Arrivals {
 
   private announce({ id }: Conversation, message: Message): void {
     const { user, events, serverNow } = this.context;
-    if (message.sender !== user && message.sender !== "" && expired(message, serverNow()).gone === undefined) events.emit("message", id, message);
+    if (message.sender !== user && message.sender !== "" && expired(message, serverNow()).gone === undefined)
+      events.emit("message", id, message);
   }
 }
 

@@ -33,15 +33,16 @@ export type Intent =
   | { kind: "cancelScheduled"; cmid: string };
 
 /** A change that waits for the server, or that it has refused. */
-export type WaitingChange = Intent & Attempted & {
-  /** Also its idempotency key. */
-  id: string;
-  conversation: string;
-  /** Its place in the outbox: when it was made, but later than all before it. */
-  order: number;
-  /** A message that is later than this is not the one that `seq` meant. */
-  asOf?: number;
-};
+export type WaitingChange = Intent &
+  Attempted & {
+    /** Also its idempotency key. */
+    id: string;
+    conversation: string;
+    /** Its place in the outbox: when it was made, but later than all before it. */
+    order: number;
+    /** A message that is later than this is not the one that `seq` meant. */
+    asOf?: number;
+  };
 
 /** The part of a conversation that the user's changes affect. */
 export interface OwnState {
@@ -76,10 +77,19 @@ export function stateAfter(state: OwnState, head: number, change: Intent): OwnSt
       if (change.thread !== undefined || change.seq <= state.read) return state;
       // Only the server can count what is left, if the cursor has moved meanwhile.
       const left = state.unread - (state.read === change.from ? change.count : 0);
-      return { ...state, read: change.seq, unread: Math.max(0, Math.min(left, head - change.seq)), mentioned: state.mentioned && change.seq < head };
+      return {
+        ...state,
+        read: change.seq,
+        unread: Math.max(0, Math.min(left, head - change.seq)),
+        mentioned: state.mentioned && change.seq < head,
+      };
     }
     case "settings":
-      return { ...state, pinned: change.pinned ?? state.pinned, mutedUntil: Number(change.mutedUntil ?? state.mutedUntil) };
+      return {
+        ...state,
+        pinned: change.pinned ?? state.pinned,
+        mutedUntil: Number(change.mutedUntil ?? state.mutedUntil),
+      };
     case "mark":
       return { ...state, marks: marksAfter(state.marks, change) };
     case "draft":
@@ -98,7 +108,9 @@ export function scheduledAfter(messages: ScheduledMessage[], change: WaitingChan
   if (change.kind === "cancelScheduled") return others;
 
   const { conversation, cmid, at, content, options } = change;
-  return [...others, { conversation, cmid, at: String(at), content, options }].sort((a, b) => Number(a.at) - Number(b.at));
+  return [...others, { conversation, cmid, at: String(at), content, options }].sort(
+    (a, b) => Number(a.at) - Number(b.at),
+  );
 }
 
 /** Whether a message would undo a change that reached the server before it, or the reverse. Such keep their order. */
@@ -140,7 +152,17 @@ export function requestOf(change: WaitingChange, user: string, hasNews: boolean,
     case "unlist":
       return hasNews ? { conversationSet: { conversation, pinned: false } } : { conversationHide: { conversation } };
     case "schedule":
-      return { schedule: { at: String(change.at), send: { ...addressOf(conversation, user), cmid: change.cmid, content: change.content, options: change.options } } };
+      return {
+        schedule: {
+          at: String(change.at),
+          send: {
+            ...addressOf(conversation, user),
+            cmid: change.cmid,
+            content: change.content,
+            options: change.options,
+          },
+        },
+      };
     case "cancelScheduled":
       return { scheduledCancel: { cmid: change.cmid } };
   }
@@ -156,7 +178,11 @@ function fieldsAfter(message: Message, change: Intent): Partial<Message> | undef
   switch (change.kind) {
     case "edit": {
       const { mentions = [], clearMentions, ...others } = change.options ?? {};
-      const options = { ...message.options, ...others, ...((clearMentions === true || mentions.length > 0) && { mentions }) };
+      const options = {
+        ...message.options,
+        ...others,
+        ...((clearMentions === true || mentions.length > 0) && { mentions }),
+      };
       return { content: change.content, options, edited: true };
     }
     case "recall":

@@ -63,7 +63,9 @@ export class Changes {
   /** The changes that wait, of one conversation or of all, and those that were refused while nobody awaited them. */
   list(id?: string): WaitingChange[] {
     const changes = this.entries().map(({ change }) => change);
-    return changes.filter(({ conversation }) => id === undefined || conversation === id).sort((a, b) => a.order - b.order);
+    return changes
+      .filter(({ conversation }) => id === undefined || conversation === id)
+      .sort((a, b) => a.order - b.order);
   }
 
   /** Takes a change back, or dismisses its refusal. False if the server may have it already. */
@@ -126,7 +128,8 @@ export class Changes {
 
     for (const entry of this.entries()) {
       // The next run will send a stored one.
-      for (const { fail } of entry.waiters.splice(0)) fail(ended(entry.change.isTried || this.context.storage.hasStore));
+      for (const { fail } of entry.waiters.splice(0))
+        fail(ended(entry.change.isTried || this.context.storage.hasStore));
       // No later run would send it.
       if (!this.context.storage.hasStore) this.remove(entry);
     }
@@ -156,7 +159,13 @@ export class Changes {
     const { host, storage } = this.context;
     const seq = "seq" in intent ? intent.seq : undefined;
     const asOf = seq === undefined ? undefined : this.conversations.peek(id).timeOf(seq);
-    const change: WaitingChange = { ...intent, id: newKey(host), conversation: id, order: this.context.order.next(), asOf };
+    const change: WaitingChange = {
+      ...intent,
+      id: newKey(host),
+      conversation: id,
+      order: this.context.order.next(),
+      asOf,
+    };
     if (change.kind === "unlist") change.unsent = this.outbox.pending(id).map(({ outgoing }) => outgoing.cmid);
     const entry: Entry = { change, stage: storage.isUsable ? "storing" : "waiting", waiters: [] };
 
@@ -260,14 +269,19 @@ export class Changes {
 
   /** The change of a lane whose turn it is, if it can go. Only a recall passes another change of its message. */
   private next(lane: string): Entry | undefined {
-    const waiting = this.clearOfMessages(this.lanes.get(lane)?.filter(({ change }) => change.failure === undefined) ?? []);
+    const waiting = this.clearOfMessages(
+      this.lanes.get(lane)?.filter(({ change }) => change.failure === undefined) ?? [],
+    );
     const held = waiting.filter(({ isAside }) => isAside).map(({ change }) => subjectOf(change));
-    const entry = waiting.find(({ change, isAside }) => isAside !== true && (change.kind === "recall" || !held.includes(subjectOf(change))));
+    const entry = waiting.find(
+      ({ change, isAside }) => isAside !== true && (change.kind === "recall" || !held.includes(subjectOf(change))),
+    );
     if (this.isHeld || entry === undefined || entry.stage === "storing") return undefined;
 
     // A private conversation has no settings before its first message.
     const conversation = this.conversations.all.get(lane);
-    const isBeginning = conversation?.exists === false && conversation.outgoing.some(({ failure }) => failure === undefined);
+    const isBeginning =
+      conversation?.exists === false && conversation.outgoing.some(({ failure }) => failure === undefined);
     return isBeginning ? undefined : entry;
   }
 
@@ -279,7 +293,9 @@ export class Changes {
       if (change.kind === "settings") return !isHidingBehind || change.pinned === undefined;
       if (change.kind !== "unlist" && change.kind !== "follow") return true;
 
-      const isBehind = this.outbox.pending(change.conversation).some(({ order, outgoing }) => order < change.order && conflictsWith(change, outgoing.options));
+      const isBehind = this.outbox
+        .pending(change.conversation)
+        .some(({ order, outgoing }) => order < change.order && conflictsWith(change, outgoing.options));
       isHidingBehind ||= isBehind && change.kind === "unlist";
       return !isBehind;
     });
@@ -306,7 +322,13 @@ export class Changes {
       if (entry !== undefined) await this.attempt(entry, signal);
     };
     // It rejects only if it is interrupted.
-    await this.rows.inTurn(lane, signal, { reread: (transaction) => this.restore(transaction), progress: () => this.next(lane), work }).catch(ignore);
+    await this.rows
+      .inTurn(lane, signal, {
+        reread: (transaction) => this.restore(transaction),
+        progress: () => this.next(lane),
+        work,
+      })
+      .catch(ignore);
     this.inFlight.delete(lane);
     this.flow(lane);
   }
@@ -329,7 +351,13 @@ export class Changes {
     // The server would refuse the edits that a recall has passed.
     for (const other of change.kind === "recall" && stage !== "gone" ? this.entries() : []) {
       const { kind, conversation: id, order } = other.change;
-      if (kind === "edit" && id === change.conversation && subjectOf(other.change) === subjectOf(change) && order < change.order) this.remove(other);
+      if (
+        kind === "edit" &&
+        id === change.conversation &&
+        subjectOf(other.change) === subjectOf(change) &&
+        order < change.order
+      )
+        this.remove(other);
     }
 
     const taken = descriptions === conversation.descriptions ? "taken" : "overtaken";
@@ -348,7 +376,9 @@ export class Changes {
 
     // These two depend on what other devices and users have done while they waited.
     const isRelative = change.kind === "mark" || change.kind === "unlist";
-    const present = isRelative ? await link.ask<WireConversation>({ conversationGet: { conversation } }, true, signal) : undefined;
+    const present = isRelative
+      ? await link.ask<WireConversation>({ conversationGet: { conversation } }, true, signal)
+      : undefined;
     const hasNews = change.kind === "unlist" && present !== undefined && (await this.hasNews(change, present, signal));
 
     signal.throwIfAborted();
@@ -356,11 +386,20 @@ export class Changes {
       change.isTried = true;
       if (!(change.kind in PACE_MS)) void this.rows.save(change);
     }
-    await link.ask({ ...requestOf(change, this.context.user, hasNews, present?.marks ?? 0), key, asOf: asOf?.toString() }, true, signal, deferred);
+    await link.ask(
+      { ...requestOf(change, this.context.user, hasNews, present?.marks ?? 0), key, asOf: asOf?.toString() },
+      true,
+      signal,
+      deferred,
+    );
   }
 
   /** Whether a conversation has more than the user hid. After a restore, only the time can tell. */
-  private async hasNews({ head, at = Number.POSITIVE_INFINITY, unsent = [] }: Intent & { kind: "unlist" }, present: WireConversation, signal: AbortSignal): Promise<boolean> {
+  private async hasNews(
+    { head, at = Number.POSITIVE_INFINITY, unsent = [] }: Intent & { kind: "unlist" },
+    present: WireConversation,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const isLater = (seq: Long | undefined, time: Long | undefined): boolean => long(seq) > head || long(time) > at;
     if (!isLater(present.head, present.activeAt ?? present.at)) return false;
     if (unsent.length === 0) return true;

@@ -41,10 +41,18 @@ export class ConversationList {
   ) {
     const rowOf = (id: string): ConversationRow | undefined => {
       const conversation = this.all.get(id);
-      return conversation !== undefined && (conversation.exists || conversation.confirmed.draft !== "") ? conversation.row() : undefined;
+      return conversation !== undefined && (conversation.exists || conversation.confirmed.draft !== "")
+        ? conversation.row()
+        : undefined;
     };
-    const firstScreen = () => this.sorted().slice(0, FIRST_SCREEN_ROWS).filter(({ exists }) => exists).map((one) => [one.id, one.row()]);
-    this.table = new Table(context.storage, "conversations", rowOf, () => context.storage.touch(FIRST_SCREEN, firstScreen));
+    const firstScreen = () =>
+      this.sorted()
+        .slice(0, FIRST_SCREEN_ROWS)
+        .filter(({ exists }) => exists)
+        .map((one) => [one.id, one.row()]);
+    this.table = new Table(context.storage, "conversations", rowOf, () =>
+      context.storage.touch(FIRST_SCREEN, firstScreen),
+    );
   }
 
   /** A conversation to look at; one that has not begun is empty. */
@@ -72,7 +80,9 @@ export class ConversationList {
     const timeOf = ({ at, outgoing }: Conversation): number => Math.max(at, outgoing.at(-1)?.at ?? 0);
     // The server compares user by user, so the separator must come before any letter of an id.
     const keyOf = ({ id }: Conversation): string => id.replaceAll(":", " ");
-    return this.listed().sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (keyOf(a) < keyOf(b) ? 1 : -1));
+    return this.listed().sort(
+      (a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a) || (keyOf(a) < keyOf(b) ? 1 : -1),
+    );
   }
 
   async restoreFirstScreen(transaction: Transaction): Promise<void> {
@@ -160,10 +170,12 @@ export class ConversationList {
   async refresh(id: string, tries = 1): Promise<void> {
     const conversation = this.peek(id);
     const { head, first, confirmed, descriptions, exists } = conversation;
-    const wire = await this.context.requestInBackground("conversationGet", { conversation: id }).catch((error: unknown) => {
-      if (isError(error, "ConversationNotFound")) return undefined;
-      throw error;
-    });
+    const wire = await this.context
+      .requestInBackground("conversationGet", { conversation: id })
+      .catch((error: unknown) => {
+        if (isError(error, "ConversationNotFound")) return undefined;
+        throw error;
+      });
 
     // What came meanwhile may be newer than the response, and so may a removal.
     const isOvertaken = conversation.descriptions !== descriptions;
@@ -178,7 +190,8 @@ export class ConversationList {
       this.context.archive.remove(id);
       this.forget(conversation);
     }
-    if (long(wire.read) < confirmed.read && conversation.confirmed.read === confirmed.read) conversation.confirm({ read: 0 });
+    if (long(wire.read) < confirmed.read && conversation.confirmed.read === confirmed.read)
+      conversation.confirm({ read: 0 });
     this.update(wire);
     this.changed(id);
   }

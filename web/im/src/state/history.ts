@@ -107,7 +107,8 @@ export class History {
     let messages: Message[] = [];
     while (log?.isDetached === true && log === conversation.log && messages.every(({ thread }) => thread !== root)) {
       const low = log.high + 1;
-      const page = (await this.context.archive.around(id, low, 0, PAGE - 1)) ?? (await this.pullUp(conversation, low, PAGE));
+      const page =
+        (await this.context.archive.around(id, low, 0, PAGE - 1)) ?? (await this.pullUp(conversation, low, PAGE));
       if (log.high + 1 !== low) continue;
 
       messages = this.unexpired(id, page.messages);
@@ -137,7 +138,8 @@ export class History {
     this.expiry.note(id, expiryOf(message));
 
     // Whatever changes a message that is new has a later revision than those known.
-    const revision = message.seq > conversation.head ? conversation.revision : offered === "added" ? log?.revision : undefined;
+    const revision =
+      message.seq > conversation.head ? conversation.revision : offered === "added" ? log?.revision : undefined;
     if (revision === undefined) this.change(conversation, message);
     else this.context.archive.add(id, { low: message.seq, high: message.seq, messages: [message], revision });
   }
@@ -222,9 +224,16 @@ export class History {
     const { id } = conversation;
     const coverage = storage.writesCache ? await archive.coverage(id) : undefined;
 
-    let after = Math.min(conversation.log?.revision ?? Number.POSITIVE_INFINITY, coverage?.revision ?? Number.POSITIVE_INFINITY);
+    let after = Math.min(
+      conversation.log?.revision ?? Number.POSITIVE_INFINITY,
+      coverage?.revision ?? Number.POSITIVE_INFINITY,
+    );
     for (let more = Number.isFinite(after); more; ) {
-      const page = await (isBackground ? requestInBackground : request)("revisionsGet", { conversation: id, after: String(after), limit: PULL_PAGE });
+      const page = await (isBackground ? requestInBackground : request)("revisionsGet", {
+        conversation: id,
+        after: String(after),
+        limit: PULL_PAGE,
+      });
       const messages = (page.messages ?? []).map(readMessage);
       const revision = long(page.revision);
 
@@ -267,7 +276,9 @@ export class History {
   /** The messages without expired content. The others expire in their time. */
   unexpired(id: string, messages: Message[]): Message[] {
     for (const message of messages) this.expiry.note(id, expiryOf(message));
-    return messages.map((message) => (expiryOf(message) > this.context.serverNow() ? expired(message, 0) : expired(message, this.expiry.now())));
+    return messages.map((message) =>
+      expiryOf(message) > this.context.serverNow() ? expired(message, 0) : expired(message, this.expiry.now()),
+    );
   }
 
   /** Has the conversation drawn again when its last message expires, or its mute ends. */
@@ -308,13 +319,21 @@ export class History {
     if (resets !== this.resets) return this.pullUp(conversation, low, limit);
 
     const isLast = response.next === undefined;
-    return { ...this.take(conversation, response, low, isLast ? long(response.head) : long(response.next) - 1), isLast };
+    return {
+      ...this.take(conversation, response, low, isLast ? long(response.head) : long(response.next) - 1),
+      isLast,
+    };
   }
 
   /** Pulls the page that ends at `high`, or the newest. */
   private async pullDown(conversation: Conversation, high?: number): Promise<Page> {
     const { resets } = this;
-    const response = await this.context.request("pull", { conversation: conversation.id, from: String(high ?? 0), down: true, limit: PAGE });
+    const response = await this.context.request("pull", {
+      conversation: conversation.id,
+      from: String(high ?? 0),
+      down: true,
+      limit: PAGE,
+    });
     // It may have been read before the changes that the reset skips.
     if (resets !== this.resets) return this.pullDown(conversation, high);
 
@@ -352,7 +371,9 @@ export class History {
     const { archive } = this.context;
     archive.expire(id, now);
     this.erased();
-    void archive.coverage(id).then((coverage) => (coverage?.expiresAt ?? 0) > now && this.expiry.note(id, coverage?.expiresAt ?? 0));
+    void archive
+      .coverage(id)
+      .then((coverage) => (coverage?.expiresAt ?? 0) > now && this.expiry.note(id, coverage?.expiresAt ?? 0));
 
     const conversation = this.conversations.all.get(id);
     if (conversation === undefined) return;
@@ -361,7 +382,8 @@ export class History {
 
     const replies = [...(conversation.log?.earlierReplies.values() ?? [])].flatMap(({ messages }) => messages);
     const roots = [...conversation.threads.values()].flatMap(({ message }) => message ?? []);
-    for (const message of [...(conversation.log?.confirmed ?? []), ...replies, ...roots]) this.expiry.note(id, expiryOf(message));
+    for (const message of [...(conversation.log?.confirmed ?? []), ...replies, ...roots])
+      this.expiry.note(id, expiryOf(message));
     this.watchTimes(conversation);
     this.conversations.changed(id);
   }

@@ -71,7 +71,9 @@ export class Outbox {
 
   /** The messages of a conversation that are under way. */
   pending(id: string): OutboxRow[] {
-    return [...this.entries.values()].filter(({ conversation, outgoing }) => conversation === id && outgoing.failure === undefined);
+    return [...this.entries.values()].filter(
+      ({ conversation, outgoing }) => conversation === id && outgoing.failure === undefined,
+    );
   }
 
   /** Takes up what an earlier run or another tab has stored, and drops what another tab has sent or discarded. */
@@ -89,7 +91,11 @@ export class Outbox {
 
       const known = this.entries.get(cmid);
       const flight = this.inFlight.get(row.conversation);
-      if (known !== undefined && ((flight?.cmid === cmid && flight.isWorking) || !adoptFields(known.outgoing, row.outgoing))) continue;
+      if (
+        known !== undefined &&
+        ((flight?.cmid === cmid && flight.isWorking) || !adoptFields(known.outgoing, row.outgoing))
+      )
+        continue;
 
       const entry = known ?? { ...row, waiters: [] };
       entry.order = row.order;
@@ -104,14 +110,21 @@ export class Outbox {
     const { storage } = this.context;
     const conversation = this.conversations.get(id);
     const replaced = this.entries.get(outgoing.cmid);
-    const entry: Entry = { conversation: id, order: this.context.order.next(), outgoing, blob, waiters: replaced?.waiters ?? [] };
+    const entry: Entry = {
+      conversation: id,
+      order: this.context.order.next(),
+      outgoing,
+      blob,
+      waiters: replaced?.waiters ?? [],
+    };
 
     this.noteSeen(entry);
     // One that goes at once is stored as tried, which spares a commit.
     const goesAtOnce = conversation.outgoing.length === 0 && blob === undefined && !this.mustWait(entry);
     if (goesAtOnce || replaced?.outgoing.isTried === true) outgoing.isTried = true;
     if (conversation.outgoing.length >= OUTGOING_MAX) setFailure(outgoing, tooMuch());
-    if (storage.hasStore && !storage.isUsable) setFailure(outgoing, new RequestError(0, "Ended", "The client is closed."));
+    if (storage.hasStore && !storage.isUsable)
+      setFailure(outgoing, new RequestError(0, "Ended", "The client is closed."));
     this.entries.set(outgoing.cmid, entry);
 
     if (storage.isUsable) {
@@ -220,13 +233,17 @@ export class Outbox {
 
   private mustWait(entry: Entry): boolean {
     if (this.link.state.kind !== "online") return true;
-    return entry.outgoing.upload === undefined && ((this.holdsReplies && isReply(entry.outgoing)) || this.isHeldUp(entry));
+    return (
+      entry.outgoing.upload === undefined && ((this.holdsReplies && isReply(entry.outgoing)) || this.isHeldUp(entry))
+    );
   }
 
   private show({ conversation: id, outgoing }: Entry): void {
     const conversation = this.conversations.get(id);
     const orderOf = ({ cmid }: Outgoing): number => this.entries.get(cmid)?.order ?? 0;
-    conversation.outgoing = [...conversation.outgoing.filter(({ cmid }) => cmid !== outgoing.cmid), outgoing].sort((a, b) => orderOf(a) - orderOf(b));
+    conversation.outgoing = [...conversation.outgoing.filter(({ cmid }) => cmid !== outgoing.cmid), outgoing].sort(
+      (a, b) => orderOf(a) - orderOf(b),
+    );
 
     this.conversations.changed(id);
     this.sendNext(conversation);
@@ -248,10 +265,15 @@ export class Outbox {
 
     const work = async (): Promise<void> => {
       // Another tab may have got further meanwhile.
-      flight.isWorking = entry === this.next(conversation) && (this.link.state.kind === "ended" || !this.mustWait(entry));
+      flight.isWorking =
+        entry === this.next(conversation) && (this.link.state.kind === "ended" || !this.mustWait(entry));
       if (flight.isWorking) await this.attempt(entry, signal);
     };
-    const turn = this.rows.inTurn(conversation.id, signal, { reread: (transaction) => this.restore(transaction), progress: () => entry.outgoing.upload?.sentBytes, work });
+    const turn = this.rows.inTurn(conversation.id, signal, {
+      reread: (transaction) => this.restore(transaction),
+      progress: () => entry.outgoing.upload?.sentBytes,
+      work,
+    });
     // It rejects only if it is interrupted.
     void turn.catch(ignore).then(() => {
       this.inFlight.delete(conversation.id);
@@ -265,7 +287,8 @@ export class Outbox {
     try {
       if (this.link.state.kind === "ended") throw ended();
       if (this.context.host.now() - entry.order > PENDING_MAX_MS) throw tooOld();
-      if (outgoing.uploaded !== undefined && entry.isFileChecked !== true) await this.checkFile(entry, outgoing.uploaded, signal);
+      if (outgoing.uploaded !== undefined && entry.isFileChecked !== true)
+        await this.checkFile(entry, outgoing.uploaded, signal);
       await (outgoing.upload === undefined ? this.send(entry, signal) : this.upload(entry, outgoing.upload, signal));
     } catch (error) {
       const isPassing = error instanceof ApiError && PASSING.includes(error.status);
@@ -290,11 +313,19 @@ export class Outbox {
     const waiting = this.entries.get(cmid);
     if (waiting === undefined) return;
     this.remove(waiting);
-    this.sent(entry.conversation, readMessage({ seq: sent.seq ?? 0, at: sent.at, sender: user, cmid, content, options }), sent.duplicate ?? false);
+    this.sent(
+      entry.conversation,
+      readMessage({ seq: sent.seq ?? 0, at: sent.at, sender: user, cmid, content, options }),
+      sent.duplicate ?? false,
+    );
   }
 
   /** The server takes a message whose file it lacks, as after a restore or when it was unsent for a day. */
-  private async checkFile(entry: Entry, { id, name }: NonNullable<Outgoing["uploaded"]>, signal: AbortSignal): Promise<void> {
+  private async checkFile(
+    entry: Entry,
+    { id, name }: NonNullable<Outgoing["uploaded"]>,
+    signal: AbortSignal,
+  ): Promise<void> {
     const hasFile = await this.files.exists(id, signal);
     signal.throwIfAborted();
     entry.isFileChecked = true;
@@ -307,7 +338,8 @@ export class Outbox {
 
   private async upload(entry: Entry, upload: NonNullable<Outgoing["upload"]>, signal: AbortSignal): Promise<void> {
     const { events, host, storage } = this.context;
-    const blob = entry.blob ?? (await storage.run((transaction) => transaction.value(FILES + keyOf(entry.outgoing.cmid))));
+    const blob =
+      entry.blob ?? (await storage.run((transaction) => transaction.value(FILES + keyOf(entry.outgoing.cmid))));
     signal.throwIfAborted();
     if (!(blob instanceof Blob)) throw new Error("The file is no longer in the store.");
     // A file that was moved or changed would look like a broken connection, and be tried for ever.
@@ -326,7 +358,13 @@ export class Outbox {
       savedAt = host.now();
       void this.save(entry);
     };
-    const { content = {} } = await this.files.upload(blob, { name: upload.name, resume: upload.id, signal, created, progress });
+    const { content = {} } = await this.files.upload(blob, {
+      name: upload.name,
+      resume: upload.id,
+      signal,
+      created,
+      progress,
+    });
 
     entry.outgoing.content = content;
     entry.outgoing.upload = undefined;
@@ -351,7 +389,8 @@ export class Outbox {
     wake(entry);
 
     this.rows.remove(cmid);
-    if (entry.outgoing.content.text === undefined) void this.context.storage.run((transaction) => transaction.set(FILES + keyOf(cmid), undefined));
+    if (entry.outgoing.content.text === undefined)
+      void this.context.storage.run((transaction) => transaction.set(FILES + keyOf(cmid), undefined));
   }
 }
 

@@ -61,7 +61,8 @@ export class Receipts {
       for (const { user, read, delivered, visibleFrom } of page.cursors ?? []) {
         left.delete(user);
         members += 1;
-        if (user !== this.context.user) conversation.cursor(user, { read: long(read), delivered: long(delivered), visibleFrom: long(visibleFrom) });
+        if (user !== this.context.user)
+          conversation.cursor(user, { read: long(read), delivered: long(delivered), visibleFrom: long(visibleFrom) });
       }
       // In a group that is too large for receipts, the first page will do.
       after = page.next ?? "";
@@ -77,7 +78,11 @@ export class Receipts {
 
   /** Asks who has read a message. For a reply, that is the only way to learn of a group's cursors in its thread. */
   async of(id: string, seq: number): Promise<MessageReceipts> {
-    const { read = [], delivered = [], unread = [] } = await this.context.request("receiptsGet", { conversation: id, seq: String(seq) });
+    const {
+      read = [],
+      delivered = [],
+      unread = [],
+    } = await this.context.request("receiptsGet", { conversation: id, seq: String(seq) });
     const conversation = this.conversations.peek(id);
     const root = conversation.find(seq)?.thread;
 
@@ -116,7 +121,9 @@ export class Receipts {
     const receipts = ids.map((id) => ({ conversation: id, seq: String(this.conversations.all.get(id)?.head ?? 0) }));
 
     const [only] = receipts;
-    await (only !== undefined && receipts.length === 1 ? requestInBackground("delivered", only) : requestInBackground("deliveredMany", { conversations: receipts }));
+    await (only !== undefined && receipts.length === 1
+      ? requestInBackground("delivered", only)
+      : requestInBackground("deliveredMany", { conversations: receipts }));
 
     for (const { conversation: id, seq } of receipts) {
       const conversation = this.conversations.all.get(id);

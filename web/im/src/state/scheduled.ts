@@ -21,11 +21,20 @@ export class Scheduled {
 
   /** The earliest first, with the user's waiting changes. One with a `failure` was refused when its time came. */
   get messages(): ScheduledMessage[] {
-    return this.changes.list().filter(({ failure }) => failure === undefined).reduce(scheduledAfter, this.confirmed);
+    return this.changes
+      .list()
+      .filter(({ failure }) => failure === undefined)
+      .reduce(scheduledAfter, this.confirmed);
   }
 
   /** Has the server send a message at a time in Unix milliseconds. Returns its `cmid`, which can replace it. */
-  async add(id: string, at: number, content: Content, options: Options = {}, cmid = newKey(this.context.host)): Promise<string> {
+  async add(
+    id: string,
+    at: number,
+    content: Content,
+    options: Options = {},
+    cmid = newKey(this.context.host),
+  ): Promise<string> {
     const seq = Math.max(long(options.thread), long(options.replyTo)) || undefined;
     this.discardWaiting(cmid);
     await this.changes.make(id, { kind: "schedule", cmid, at, content, options, seq });

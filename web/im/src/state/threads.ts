@@ -40,7 +40,9 @@ export class Threads {
 
   /** The threads that were fetched, the one with the newest reply first. */
   list(id: string): Thread[] {
-    return [...this.conversations.peek(id).threads.values()].filter(({ replies }) => replies > 0).sort((a, b) => b.lastSeq - a.lastSeq);
+    return [...this.conversations.peek(id).threads.values()]
+      .filter(({ replies }) => replies > 0)
+      .sort((a, b) => b.lastSeq - a.lastSeq);
   }
 
   /** Keeps the newest 100 threads of a conversation up to date, until `unwatch`. */
@@ -79,7 +81,9 @@ export class Threads {
     const shown = this.conversations.open.has(id) ? conversation.timeline(root).at(-1) : undefined;
     const seq = shown?.seq ?? Math.max(conversation.head, thread?.lastSeq ?? 0);
 
-    const waiting = conversation.waiting.flatMap((change) => (change.kind === "read" && change.thread === root ? [change] : []))[0];
+    const waiting = conversation.waiting.flatMap((change) =>
+      change.kind === "read" && change.thread === root ? [change] : [],
+    )[0];
     if (seq <= Math.max(waiting?.seq ?? 0, thread?.read ?? 0)) return;
     const count = (waiting?.count ?? 0) + (thread?.following === true ? thread.unread : 0);
     await this.changes.make(id, { kind: "read", seq, thread: root, from: thread?.read ?? 0, count });
@@ -108,11 +112,15 @@ export class Threads {
   /** Takes what the server says of a thread. */
   saw({ conversation: id, root, message, summary, read, unread, following, peerRead }: WireThread): void {
     const conversation = this.conversations.get(id);
-    if (conversation.peer !== undefined && peerRead !== undefined) conversation.threadCursor(long(root), conversation.peer, long(peerRead));
+    if (conversation.peer !== undefined && peerRead !== undefined)
+      conversation.threadCursor(long(root), conversation.peer, long(peerRead));
 
     conversation.sawThread({
       root: long(root),
-      message: message !== undefined && conversation.canSee(long(root)) ? this.history.unexpired(id, [readMessage(message)])[0] : undefined,
+      message:
+        message !== undefined && conversation.canSee(long(root))
+          ? this.history.unexpired(id, [readMessage(message)])[0]
+          : undefined,
       replies: summary?.replies ?? 0,
       lastSeq: long(summary?.lastSeq),
       read: long(read),
@@ -151,11 +159,23 @@ export class Threads {
     const low = Math.min(log.low, earlier?.low ?? log.low);
     if (low <= root + 1) return false;
 
-    const page = await this.context.request("pull", { conversation: id, thread: String(root), from: String(low - 1), down: true, limit: REPLIES_PAGE });
+    const page = await this.context.request("pull", {
+      conversation: id,
+      thread: String(root),
+      from: String(low - 1),
+      down: true,
+      limit: REPLIES_PAGE,
+    });
     // Another call has added the same page.
     if (log.earlierReplies.get(root) !== earlier) return page.next !== undefined;
 
-    const fetched = this.history.unexpired(id, (page.messages ?? []).map(readMessage).filter(({ seq }) => conversation.canSee(seq)).reverse());
+    const fetched = this.history.unexpired(
+      id,
+      (page.messages ?? [])
+        .map(readMessage)
+        .filter(({ seq }) => conversation.canSee(seq))
+        .reverse(),
+    );
     const messages = [...fetched, ...(earlier?.messages.filter(({ seq }) => seq >= low) ?? [])];
     log.earlierReplies.set(root, { low: page.next === undefined ? root + 1 : long(page.next) + 1, messages });
     this.context.events.emit("messages", id);

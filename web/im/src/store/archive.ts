@@ -58,25 +58,32 @@ export class Archive {
 
     return this.storage.run(async (transaction) => {
       const coverage = await transaction.get<Coverage>(COVERAGE + id);
-      const covering = middle === undefined ? coverage?.ranges.at(-1) : coverage?.ranges.find((range) => contains(range, middle));
+      const covering =
+        middle === undefined ? coverage?.ranges.at(-1) : coverage?.ranges.find((range) => contains(range, middle));
       if (coverage === undefined || covering === undefined) return undefined;
 
       const from = middle ?? covering.high;
       const range = { low: Math.max(covering.low, from - before), high: Math.min(covering.high, from + after) };
       const messages: Message[] = [];
-      for (const block of blocksOf(range)) messages.push(...((await transaction.get<Message[]>(blockKey(id, block))) ?? []));
+      for (const block of blocksOf(range))
+        messages.push(...((await transaction.get<Message[]>(blockKey(id, block))) ?? []));
       return { ...range, messages: messages.filter(({ seq }) => contains(range, seq)), revision: coverage.revision };
     });
   }
 
   /** The messages that `matches` accepts, by conversation. */
-  async find(id: string | undefined, matches: (message: Message) => boolean): Promise<{ conversation: string; message: Message }[]> {
+  async find(
+    id: string | undefined,
+    matches: (message: Message) => boolean,
+  ): Promise<{ conversation: string; message: Message }[]> {
     const ids = id === undefined ? (await this.coverages()).keys() : [id];
 
     // One conversation at a time, so that a send need not wait for the whole search.
     const found = [];
     for (const conversation of ids) {
-      const blocks = await this.storage.run((transaction) => transaction.list<Message[]>(`${MESSAGES}${conversation}/`));
+      const blocks = await this.storage.run((transaction) =>
+        transaction.list<Message[]>(`${MESSAGES}${conversation}/`),
+      );
       const messages = [...(blocks?.values() ?? [])].flat().filter(matches);
       for (const message of messages) found.push({ conversation, message });
     }
@@ -89,7 +96,9 @@ export class Archive {
     this.storage.editCache(async (transaction) => {
       for (const block of blocksOf(page)) {
         await editBlock(transaction, id, block, (stored) => {
-          const fresh = page.messages.filter(({ seq }) => blockOf(seq) === block).map((message) => newerOf(message, stored));
+          const fresh = page.messages
+            .filter(({ seq }) => blockOf(seq) === block)
+            .map((message) => newerOf(message, stored));
           return [...stored.filter(({ seq }) => !contains(page, seq)), ...fresh].sort((a, b) => a.seq - b.seq);
         });
       }
@@ -107,7 +116,8 @@ export class Archive {
   change(id: string, messages: Message[], revisions?: Range): void {
     this.edit(id, async (transaction, coverage) => {
       for (const message of messages) {
-        const replace = (stored: Message[]): Message[] => stored.map((old) => (old.seq === message.seq ? newerOf(message, [old]) : old));
+        const replace = (stored: Message[]): Message[] =>
+          stored.map((old) => (old.seq === message.seq ? newerOf(message, [old]) : old));
         await editBlock(transaction, id, blockOf(message.seq), replace);
       }
       if (revisions !== undefined && contains(revisions, coverage.revision)) coverage.revision = revisions.high;
@@ -115,17 +125,23 @@ export class Archive {
   }
 
   hide(id: string, hidden: number): void {
-    this.edit(id, (transaction) => editBlock(transaction, id, blockOf(hidden), (stored) => stored.filter(({ seq }) => seq !== hidden)));
+    this.edit(id, (transaction) =>
+      editBlock(transaction, id, blockOf(hidden), (stored) => stored.filter(({ seq }) => seq !== hidden)),
+    );
   }
 
   /** Erases what lies before `first`. */
   trim(id: string, first: number): void {
     this.edit(id, async (transaction, coverage) => {
-      const before = coverage.ranges.filter(({ low }) => low < first).map(({ low, high }) => ({ low, high: Math.min(high, first) }));
+      const before = coverage.ranges
+        .filter(({ low }) => low < first)
+        .map(({ low, high }) => ({ low, high: Math.min(high, first) }));
       for (const block of before.flatMap(blocksOf)) {
         await editBlock(transaction, id, block, (stored) => stored.filter(({ seq }) => seq >= first));
       }
-      coverage.ranges = coverage.ranges.filter(({ high }) => high >= first).map(({ low, high }) => ({ low: Math.max(low, first), high }));
+      coverage.ranges = coverage.ranges
+        .filter(({ high }) => high >= first)
+        .map(({ low, high }) => ({ low: Math.max(low, first), high }));
     });
   }
 
@@ -185,7 +201,10 @@ function withRange(ranges: Range[], added: Range): Range[] {
   const after = ranges.filter(({ low }) => low - 1 > added.high);
   const touching = [added, ...ranges.slice(before.length, ranges.length - after.length)];
 
-  const joined = { low: Math.min(...touching.map(({ low }) => low)), high: Math.max(...touching.map(({ high }) => high)) };
+  const joined = {
+    low: Math.min(...touching.map(({ low }) => low)),
+    high: Math.max(...touching.map(({ high }) => high)),
+  };
   return [...before, joined, ...after];
 }
 
@@ -210,7 +229,12 @@ function blockKey(id: string, block: number): string {
   return `${MESSAGES}${id}/${block}`;
 }
 
-async function editBlock(transaction: Transaction, id: string, block: number, change: (stored: Message[]) => Message[]): Promise<void> {
+async function editBlock(
+  transaction: Transaction,
+  id: string,
+  block: number,
+  change: (stored: Message[]) => Message[],
+): Promise<void> {
   const stored = (await transaction.get<Message[]>(blockKey(id, block))) ?? [];
   const messages = change(stored);
 

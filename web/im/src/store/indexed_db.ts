@@ -26,7 +26,10 @@ export class IndexedDbStore implements Store {
 
   async list(prefix: string): Promise<[string, StoredValue][]> {
     const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`);
-    const found = await this.transact("readonly", (values) => ({ keys: values.getAllKeys(range), values: values.getAll(range) }));
+    const found = await this.transact("readonly", (values) => ({
+      keys: values.getAllKeys(range),
+      values: values.getAll(range),
+    }));
 
     const values = found.values.result as StoredValue[];
     return found.keys.result.map((key, index) => [key as string, values[index] as StoredValue]);
@@ -58,7 +61,9 @@ export class IndexedDbStore implements Store {
 
     return new Promise((granted, fail) => {
       const hold = (): Promise<void> => new Promise((release) => granted(release));
-      navigator.locks.request(`${this.name} ${name}`, signal === undefined ? { steal: true } : { signal }, hold).catch(fail);
+      navigator.locks
+        .request(`${this.name} ${name}`, signal === undefined ? { steal: true } : { signal }, hold)
+        .catch(fail);
     });
   }
 
@@ -117,7 +122,9 @@ export class IndexedDbStore implements Store {
         database.onversionchange = () => database.close();
         done(database);
       };
-      void resultOf(request).then(opened, fail).finally(() => clearTimeout(timer));
+      void resultOf(request)
+        .then(opened, fail)
+        .finally(() => clearTimeout(timer));
     });
   }
 

@@ -79,14 +79,20 @@ export class OutboxRows<Row extends { order: number }> {
    * Runs `work` while no other tab works on the `lane`, and after `reread`, which finds what they have done. `progress`
    * is a value that changes while another tab gets on.
    */
-  async inTurn(lane: string, signal: AbortSignal, steps: { reread(transaction: Transaction): Promise<void>; progress(): unknown; work(): Promise<void> }): Promise<void> {
+  async inTurn(
+    lane: string,
+    signal: AbortSignal,
+    steps: { reread(transaction: Transaction): Promise<void>; progress(): unknown; work(): Promise<void> },
+  ): Promise<void> {
     const { lock } = this.storage;
     if (lock === undefined) return steps.work();
 
     const waiting = new AbortController();
     let cancel: () => void;
     const watch = (before: unknown): void => {
-      cancel = this.host.after(TURN_IDLE_MS, () => (steps.progress() === before ? waiting.abort() : watch(steps.progress())));
+      cancel = this.host.after(TURN_IDLE_MS, () =>
+        steps.progress() === before ? waiting.abort() : watch(steps.progress()),
+      );
     };
     watch(steps.progress());
     signal.addEventListener("abort", () => waiting.abort());

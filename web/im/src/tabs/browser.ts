@@ -5,7 +5,8 @@ import { type Neighbours, Tabs, type Word } from "./tabs.js";
 
 /** The tabs in which `user` reads messages; undefined where the browser has no locks, as on pages without TLS. */
 export function neighboursOf(user: string): Neighbours | undefined {
-  if (typeof navigator === "undefined" || !("locks" in navigator) || typeof BroadcastChannel !== "function") return undefined;
+  if (typeof navigator === "undefined" || !("locks" in navigator) || typeof BroadcastChannel !== "function")
+    return undefined;
   const name = `stoa.messages.${user}`;
   const channel = new BroadcastChannel(name);
   return {

@@ -50,7 +50,13 @@ const AGAIN = 4503;
 /** After being replaced, a tab that lost the lead hears so within this. */
 const LOST_WITHIN_MS = 1_000;
 
-type Frame = { rid?: number; push?: unknown; connect?: { resume?: { session?: string } }; connected?: { serverTime?: Long }; batch?: { frames?: Frame[] } } & Record<string, unknown>;
+type Frame = {
+  rid?: number;
+  push?: unknown;
+  connect?: { resume?: { session?: string } };
+  connected?: { serverTime?: Long };
+  batch?: { frames?: Frame[] };
+} & Record<string, unknown>;
 
 /** This tab among those of the same user. */
 export class Tabs {
@@ -124,7 +130,8 @@ export class Tabs {
     if (word.kind === "loggedOut") this.loggedOut();
     else if (!this.leading) this.socket?.tell(word);
     else if (word.kind === "hurry") this.hurried();
-    else if (word.kind === "hello" && this.socket?.isOpen !== true) this.neighbours.post({ kind: "wait", to: word.from });
+    else if (word.kind === "hello" && this.socket?.isOpen !== true)
+      this.neighbours.post({ kind: "wait", to: word.from });
     else this.socket?.serve(word);
   }
 }
@@ -245,7 +252,12 @@ class TabSocket implements SocketLike {
     const frame = parse(word.data);
     const rid = frame.rid ?? 0;
     if (frame.connect !== undefined) {
-      const connected = { ...this.connected, session: NO_SESSION, resumed: false, serverTime: this.host.now() + this.clockOffsetMs };
+      const connected = {
+        ...this.connected,
+        session: NO_SESSION,
+        resumed: false,
+        serverTime: this.host.now() + this.clockOffsetMs,
+      };
       this.neighbours.post({ kind: "hear", to: word.from, data: JSON.stringify({ rid, connected }) });
       return;
     }
@@ -263,7 +275,8 @@ class TabSocket implements SocketLike {
     for (const one of frame.batch?.frames ?? [frame]) {
       if (one.connected !== undefined) {
         this.connected = one.connected;
-        if (one.connected.serverTime !== undefined) this.clockOffsetMs = long(one.connected.serverTime) - this.host.now();
+        if (one.connected.serverTime !== undefined)
+          this.clockOffsetMs = long(one.connected.serverTime) - this.host.now();
         this.neighbours.post({ kind: "ready" });
       } else if (!one.rid) {
         // Numbers of pushes are for resuming, which is this tab's business.
@@ -272,7 +285,8 @@ class TabSocket implements SocketLike {
       } else {
         const asked = this.asked.get(one.rid);
         this.asked.delete(one.rid);
-        if (asked !== undefined) this.neighbours.post({ kind: "hear", to: asked.from, data: JSON.stringify({ ...one, rid: asked.rid }) });
+        if (asked !== undefined)
+          this.neighbours.post({ kind: "hear", to: asked.from, data: JSON.stringify({ ...one, rid: asked.rid }) });
       }
     }
   }

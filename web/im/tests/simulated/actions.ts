@@ -31,16 +31,23 @@ type Actions = Record<string, (scene: Scene) => unknown>;
 
 const SENDS: Actions = {
   Send: (scene) => send(scene, {}),
-  SendFile: (scene) => send(scene, {}, { file: { file: { url: "https://files.example/1", name: scene.word, bytes: "1" } } }),
+  SendFile: (scene) =>
+    send(scene, {}, { file: { file: { url: "https://files.example/1", name: scene.word, bytes: "1" } } }),
   SendExpiring: (scene) => send(scene, { ttlMs: String(scene.number) }),
   SendQuietly: (scene) => send(scene, { noUnread: true }),
   Mention: (scene) => send(scene, { mentions: [scene.user] }),
   Reply: (scene) => withMessage(scene, any, ({ seq }) => send(scene, { thread: String(seq) })),
-  MentionInReply: (scene) => withMessage(scene, any, ({ seq }) => send(scene, { thread: String(seq), mentions: [scene.user] })),
-  Schedule: ({ client, chat, number, serverTime, word }) => client.scheduled.add(chat, serverTime + number, textOf(word)),
-  CancelScheduled: ({ client }) => client.scheduled.messages[0] && client.scheduled.cancel(client.scheduled.messages[0].cmid),
+  MentionInReply: (scene) =>
+    withMessage(scene, any, ({ seq }) => send(scene, { thread: String(seq), mentions: [scene.user] })),
+  Schedule: ({ client, chat, number, serverTime, word }) =>
+    client.scheduled.add(chat, serverTime + number, textOf(word)),
+  CancelScheduled: ({ client }) =>
+    client.scheduled.messages[0] && client.scheduled.cancel(client.scheduled.messages[0].cmid),
   Resend: ({ client, chat }) => {
-    const failed = client.conversation(chat).outgoing.filter(({ failure }) => failure !== undefined).at(-1);
+    const failed = client
+      .conversation(chat)
+      .outgoing.filter(({ failure }) => failure !== undefined)
+      .at(-1);
     return failed && client.resend(chat, failed.cmid);
   },
   Discard: ({ client, chat, promise }) => {
@@ -55,11 +62,15 @@ const CHANGES: Actions = {
   Edit: (scene) => change(scene, isOwn, ({ seq }) => scene.client.edit(scene.chat, seq, textOf(scene.word))),
   Recall: (scene) => change(scene, isOwn, ({ seq }) => scene.client.recall(scene.chat, seq)),
   Hide: (scene) => change(scene, any, ({ seq }) => scene.client.hide(scene.chat, seq)),
-  React: (scene) => change(scene, any, ({ seq, ownReactions }) => scene.client.react(scene.chat, seq, "+", ownReactions.length > 0)),
+  React: (scene) =>
+    change(scene, any, ({ seq, ownReactions }) => scene.client.react(scene.chat, seq, "+", ownReactions.length > 0)),
   Pin: (scene) => change(scene, any, ({ seq, pinned }) => scene.client.pin(scene.chat, seq, !pinned)),
   Follow: (scene) => change(scene, isRoot, ({ seq }) => scene.client.threads.follow(scene.chat, seq, scene.on)),
   TakeBack: ({ client, promise }) => {
-    const newest = client.changes.list().filter(({ kind }) => kind !== "read").at(-1);
+    const newest = client.changes
+      .list()
+      .filter(({ kind }) => kind !== "read")
+      .at(-1);
     if (newest === undefined) return;
     client.changes.discard(newest.id);
     promise({ kind: "discard", key: bytesOf(newest.id) });
@@ -70,17 +81,21 @@ const CHANGES: Actions = {
     promise({ kind: "read", chat, seq: client.conversation(chat).head });
   },
   ReadThread: (scene) => withMessage(scene, isRoot, ({ seq }) => scene.client.threads.read(scene.chat, seq)),
-  WriteDraft: ({ client, chat, serverTime }) => client.conversation(chat).exists && client.settings.draft(chat, `draft ${serverTime}`),
+  WriteDraft: ({ client, chat, serverTime }) =>
+    client.conversation(chat).exists && client.settings.draft(chat, `draft ${serverTime}`),
   PinConversation: ({ client, chat, on }) => client.settings.pin(chat, on),
   Unlist: ({ client, chat }) => client.settings.hide(chat),
 };
 
 const REQUESTS: Actions = {
-  Mute: ({ client, chat, number, serverTime }) => client.request("conversationSet", { conversation: chat, mutedUntil: String(serverTime + number) }),
-  Clear: ({ client, chat }) => client.request("conversationHide", { conversation: chat, clear: true, keepListed: true }),
+  Mute: ({ client, chat, number, serverTime }) =>
+    client.request("conversationSet", { conversation: chat, mutedUntil: String(serverTime + number) }),
+  Clear: ({ client, chat }) =>
+    client.request("conversationHide", { conversation: chat, clear: true, keepListed: true }),
   Join: ({ client, chat }) => groupOf(chat) && client.request("groupJoin", { group: groupOf(chat) }),
   Leave: ({ client, chat }) => groupOf(chat) && client.request("groupLeave", { group: groupOf(chat) }),
-  Invite: ({ client, chat, user }) => groupOf(chat) && client.request("groupInvite", { group: groupOf(chat), users: [user] }),
+  Invite: ({ client, chat, user }) =>
+    groupOf(chat) && client.request("groupInvite", { group: groupOf(chat), users: [user] }),
   Block: ({ client, user }) => client.roster.block(user, !client.roster.blocked.has(user)),
   Rename: ({ client, serverTime }) => client.rename(`Name ${serverTime}`),
 };
@@ -97,7 +112,12 @@ const VIEWS: Actions = {
     await (client.conversation(chat).hasNewer ? client.newer(chat) : client.jump(chat, number));
   },
   OpenThread: (scene) => withMessage(scene, isRoot, ({ seq }) => openThread(scene, seq)),
-  BeginThread: (scene) => withMessage(scene, ({ thread }) => thread === undefined, ({ seq }) => openThread(scene, seq)),
+  BeginThread: (scene) =>
+    withMessage(
+      scene,
+      ({ thread }) => thread === undefined,
+      ({ seq }) => openThread(scene, seq),
+    ),
   ListThreads: ({ client, screen, chat }) => {
     viewOf(screen, chat).hasThreadList = true;
     client.threads.watch(chat);
@@ -119,7 +139,16 @@ export function act(client: Client, screen: Screen, what: Act, promise: (output:
 
   const action = ACTIONS[name];
   if (action === undefined) throw new Violation("NoError", `${name} is no action of a browser`);
-  const scene = { ...what, client, screen, promise, number, chat: texts[0] ?? "", user: texts.at(-1) ?? "", on: values.includes(true) };
+  const scene = {
+    ...what,
+    client,
+    screen,
+    promise,
+    number,
+    chat: texts[0] ?? "",
+    user: texts.at(-1) ?? "",
+    on: values.includes(true),
+  };
   allowRefusal(Promise.resolve(action(scene)));
 }
 
@@ -167,6 +196,8 @@ function isRoot({ replies }: Message): boolean {
 /** Counts back among the messages that the client has in memory. Without a fitting one, the action is left out. */
 function withMessage({ client, chat, number }: Scene, fits: Fit, work: (message: Message) => unknown): unknown {
   const { log, last } = client.conversation(chat);
-  const message = (log?.messages ?? (last === undefined ? [] : [last])).filter((one) => fits(one, client.user)).at(-1 - number);
+  const message = (log?.messages ?? (last === undefined ? [] : [last]))
+    .filter((one) => fits(one, client.user))
+    .at(-1 - number);
   return message && work(message);
 }

@@ -51,7 +51,9 @@ export async function respond(line: Line): Promise<object> {
     return response;
   } catch (error) {
     errors.length = 0;
-    return error instanceof Violation ? { rule: error.rule, evidence: error.message } : { evidence: String((error as Error).stack ?? error) };
+    return error instanceof Violation
+      ? { rule: error.rule, evidence: error.message }
+      : { evidence: String((error as Error).stack ?? error) };
   }
 }
 
@@ -66,7 +68,8 @@ async function carryOut(line: Line): Promise<object> {
 
   const { host, client } = browser.application;
   Object.assign(host, { uptime, clock });
-  if (command.kind === "check") return checkSettled(client, browser.screen, browser.store, command.truth, command.hasTitles);
+  if (command.kind === "check")
+    return checkSettled(client, browser.screen, browser.store, command.truth, command.hasTitles);
 
   const promises: Output[] = [];
   handle(browser.application, browser.screen, line, (promise) => promises.push(promise));
@@ -80,7 +83,8 @@ async function carryOut(line: Line): Promise<object> {
   }
 
   const { state } = client;
-  if (state.kind === "ended" && state.reason !== "wrongUser" && state.reason !== "replaced") throw new Error(`it has ended: ${JSON.stringify(state)}`);
+  if (state.kind === "ended" && state.reason !== "wrongUser" && state.reason !== "replaced")
+    throw new Error(`it has ended: ${JSON.stringify(state)}`);
   if (state.kind === "ended") host.end();
   checkAlways(client);
 
@@ -103,7 +107,8 @@ function start({ store, screen }: Browser, { device, uptime, clock }: Line, seed
   client.on("messages", (id) => client.conversation(id));
   const announced = new Set<string>();
   client.on("message", (id, { seq }) => {
-    if (announced.has(`${id} ${seq}`)) throw new Violation("NothingDoubled", `message ${seq} of ${id} is announced twice`);
+    if (announced.has(`${id} ${seq}`))
+      throw new Violation("NothingDoubled", `message ${seq} of ${id} is announced twice`);
     announced.add(`${id} ${seq}`);
   });
 
@@ -112,7 +117,12 @@ function start({ store, screen }: Browser, { device, uptime, clock }: Line, seed
   return { host, client, tokenCalls };
 }
 
-function handle({ host, client, tokenCalls }: Application, screen: Screen, { device, command }: Line, promise: (output: Output) => void): void {
+function handle(
+  { host, client, tokenCalls }: Application,
+  screen: Screen,
+  { device, command }: Line,
+  promise: (output: Output) => void,
+): void {
   if (command.kind === "opened") host.current?.onopen?.();
   if (command.kind === "frame") host.current?.onmessage?.({ data: command.text });
   if (command.kind === "closed") host.current?.onclose?.({ code: command.code ?? 1006 });
@@ -121,11 +131,16 @@ function handle({ host, client, tokenCalls }: Application, screen: Screen, { dev
   if (command.kind === "token") {
     // Of half of the foreign tokens, only the server can tell whose they are.
     const isOpaque = !command.text.startsWith(`${client.user}.`) && host.random() < 0.5;
-    tokenCalls.shift()?.({ token: isOpaque ? command.text : withClaims(command.text), device: device.replace("/", "-") });
+    tokenCalls.shift()?.({
+      token: isOpaque ? command.text : withClaims(command.text),
+      device: device.replace("/", "-"),
+    });
   }
 
   for (const { id } of command.kind === "openEverything" ? client.list() : []) {
-    allowRefusal(draw(client, id, Object.assign(viewOf(screen, id), { isEntered: true, isWhole: true, hasThreadList: true })));
+    allowRefusal(
+      draw(client, id, Object.assign(viewOf(screen, id), { isEntered: true, isWhole: true, hasThreadList: true })),
+    );
   }
 }
 

@@ -33,13 +33,25 @@ export function checkAlways(client: Client): void {
   for (const { id, log, outgoing } of client.conversations.values()) {
     const messages = log?.confirmed ?? [];
     const isAscending = messages.every(({ seq }, index) => seq > (messages[index - 1]?.seq ?? 0));
-    const isDoubled = outgoing.some(({ cmid }) => messages.some((message) => message.cmid === cmid && message.sender === client.user));
-    if (!isAscending || isDoubled) throw new Violation("NothingDoubled", `${id} shows ${messages.map(({ seq }) => seq)}, and ${outgoing.length} unsent`);
+    const isDoubled = outgoing.some(({ cmid }) =>
+      messages.some((message) => message.cmid === cmid && message.sender === client.user),
+    );
+    if (!isAscending || isDoubled)
+      throw new Violation(
+        "NothingDoubled",
+        `${id} shows ${messages.map(({ seq }) => seq)}, and ${outgoing.length} unsent`,
+      );
   }
 }
 
 /** What holds once all clients have settled. Returns the messages that are shown as refused. */
-export async function checkSettled(client: Client, screen: Screen, store: Store, truth: Truth, hasTitles: boolean): Promise<{ failed: number[][] }> {
+export async function checkSettled(
+  client: Client,
+  screen: Screen,
+  store: Store,
+  truth: Truth,
+  hasTitles: boolean,
+): Promise<{ failed: number[][] }> {
   const outgoing = [...client.conversations.values()].flatMap((conversation) => conversation.outgoing);
   const waiting = [...outgoing, ...client.changes.list()].find(({ failure }) => failure === undefined);
   if (waiting !== undefined) throw new Violation("Settles", `the outbox holds ${JSON.stringify(waiting)}`);
@@ -52,7 +64,12 @@ export async function checkSettled(client: Client, screen: Screen, store: Store,
 
     if (listed === true || view?.isEntered === true) checkConversation(conversation, chat.conversation);
     // A peer's new name is not pushed, so it is right only after a sync.
-    if (listed === true && (hasTitles || conversation.peer === undefined)) compare(`the title of ${id}`, conversation.peer === undefined ? conversation.title : client.name(conversation.peer), title || conversation.peer);
+    if (listed === true && (hasTitles || conversation.peer === undefined))
+      compare(
+        `the title of ${id}`,
+        conversation.peer === undefined ? conversation.title : client.name(conversation.peer),
+        title || conversation.peer,
+      );
     if (view?.isEntered === true) checkTimeline(conversation, view, chat);
     if (view?.isEntered === true) checkReceipts(client.user, conversation, view, chat);
     if (view?.hasThreadList === true) checkThreads(client, chat);
@@ -64,20 +81,40 @@ export async function checkSettled(client: Client, screen: Screen, store: Store,
 function checkLists(client: Client, { list, unread, blocks, scheduled }: Truth): void {
   // A refused message lists its conversation, and moves it up.
   const isOrdered = (id: string): boolean => client.conversation(id).outgoing.length === 0;
-  const listed = client.list().filter((conversation) => conversation.listed).map(({ id }) => id);
+  const listed = client
+    .list()
+    .filter((conversation) => conversation.listed)
+    .map(({ id }) => id);
   compare("the list", [...listed].sort(), [...list].sort());
   compare("the order of the list", listed.filter(isOrdered), list.filter(isOrdered));
 
   const totals = { badge: client.unread(), threadUnread: client.threads.unread() };
-  compare("the totals", totals, { badge: number(unread.unread?.badge), threadUnread: number(unread.unread?.threadUnread) });
+  compare("the totals", totals, {
+    badge: number(unread.unread?.badge),
+    threadUnread: number(unread.unread?.threadUnread),
+  });
   compare("the blocks", [...client.roster.blocked.keys()].sort(), blocks.users?.users ?? []);
   compare("the scheduled messages", client.scheduled.messages, scheduled.scheduledMessages?.messages ?? []);
 }
 
 function checkConversation(conversation: Conversation, wire: WireConversation): void {
-  const { id, peer, head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at, last } = conversation;
+  const { id, peer, head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at, last } =
+    conversation;
   const cursor = conversation.cursors.get(peer ?? "");
-  const shown = { head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at, peerRead: cursor?.read ?? 0, peerDelivered: cursor?.delivered ?? 0 };
+  const shown = {
+    head,
+    read,
+    unread,
+    threadUnread,
+    mentioned,
+    pinned,
+    mutedUntil,
+    draft,
+    listed,
+    at,
+    peerRead: cursor?.read ?? 0,
+    peerDelivered: cursor?.delivered ?? 0,
+  };
 
   compare(`the row of ${id}`, shown, {
     head: number(wire.head),
@@ -107,7 +144,13 @@ function checkTimeline(conversation: Conversation, view: View, { messages, conve
   for (const root of view.roots) {
     const replies = conversation.timeline(root).filter(({ gone }) => gone !== "GONE_HOW_EXPIRED");
     const from = Math.min(low, replies[0]?.seq ?? low);
-    const all = messages.filter(({ seq, options, gone }) => number(options?.thread) === root && gone?.how !== "GONE_HOW_EXPIRED" && from <= number(seq) && number(seq) <= high);
+    const all = messages.filter(
+      ({ seq, options, gone }) =>
+        number(options?.thread) === root &&
+        gone?.how !== "GONE_HOW_EXPIRED" &&
+        from <= number(seq) &&
+        number(seq) <= high,
+    );
     compare(`thread ${root} of ${id}`, replies.map(shownOf), all.map(expectedOf));
   }
 }
@@ -116,19 +159,33 @@ function checkReceipts(user: string, conversation: Conversation, view: View, { r
   for (const [seq, { read = [], delivered = [] }] of receipts) {
     const message = conversation.find(seq);
     // The client fetches the cursors of a thread when that is opened, and only for the user's own replies.
-    const isKnown = message?.thread === undefined || (message.sender === user && (view.isWhole || (conversation.peer !== undefined && message.thread === [...view.roots].at(-1))));
+    const isKnown =
+      message?.thread === undefined ||
+      (message.sender === user &&
+        (view.isWhole || (conversation.peer !== undefined && message.thread === [...view.roots].at(-1))));
     if (message === undefined || !isKnown) continue;
     // The server forgets how far a member has read a thread that the member has cleared, and tells nobody.
     if (message.thread !== undefined && Object.values(firstVisible).some((first) => first > seq)) continue;
 
     const others = (users: string[]): string[] => users.filter((other) => other !== user);
     const shown = { read: conversation.readers(message).sort(), received: conversation.receipts(message).delivered };
-    compare(`the receipts of ${seq} in ${conversation.id}`, shown, { read: others(read), received: others([...read, ...delivered]).length });
+    compare(`the receipts of ${seq} in ${conversation.id}`, shown, {
+      read: others(read),
+      received: others([...read, ...delivered]).length,
+    });
   }
 }
 
 function checkThreads(client: Client, { conversation: { id }, threads }: Chat): void {
-  const shown = client.threads.list(id).map(({ root, replies, lastSeq, read, unread, following, message }) => ({ root, replies, lastSeq, read, unread, following, message: message && shownOf(message) }));
+  const shown = client.threads.list(id).map(({ root, replies, lastSeq, read, unread, following, message }) => ({
+    root,
+    replies,
+    lastSeq,
+    read,
+    unread,
+    following,
+    message: message && shownOf(message),
+  }));
   const expected = threads.map(({ root, summary, read, unread, following = false, message }) => ({
     root: number(root),
     replies: summary?.replies ?? 0,
@@ -152,13 +209,49 @@ async function checkErased(client: Client, store: Store, truth: Truth): Promise<
   }
 }
 
-function shownOf({ seq, at, sender, content, gone, edited, reactions, ownReactions, pinned, thread, replies }: Message): object {
+function shownOf({
+  seq,
+  at,
+  sender,
+  content,
+  gone,
+  edited,
+  reactions,
+  ownReactions,
+  pinned,
+  thread,
+  replies,
+}: Message): object {
   return { seq, at, sender, content, gone, edited, reactions, ownReactions, pinned, thread, replies };
 }
 
-function expectedOf({ seq, at, sender = "", content, gone, edits = 0, reactions = {}, ownReactions = [], pinned = false, options, thread }: WireMessage): object {
+function expectedOf({
+  seq,
+  at,
+  sender = "",
+  content,
+  gone,
+  edits = 0,
+  reactions = {},
+  ownReactions = [],
+  pinned = false,
+  options,
+  thread,
+}: WireMessage): object {
   const root = number(options?.thread) || undefined;
-  return { seq: number(seq), at: number(at), sender, content, gone: gone?.how, edited: edits > 0, reactions, ownReactions, pinned, thread: root, replies: thread?.replies ?? 0 };
+  return {
+    seq: number(seq),
+    at: number(at),
+    sender,
+    content,
+    gone: gone?.how,
+    edited: edits > 0,
+    reactions,
+    ownReactions,
+    pinned,
+    thread: root,
+    replies: thread?.replies ?? 0,
+  };
 }
 
 function number(value: Long | undefined): number {

@@ -48,7 +48,8 @@ export class SimulatedHost implements Host {
       onopen: null,
       onmessage: null,
       onclose: null,
-      send: (text) => socket === this.current && this.put({ kind: "frame", text, request: Object.keys(JSON.parse(text))[1] }),
+      send: (text) =>
+        socket === this.current && this.put({ kind: "frame", text, request: Object.keys(JSON.parse(text))[1] }),
       close: () => socket === this.current && this.put({ kind: "disconnect" }),
     };
     this.current = socket;

@@ -5,7 +5,14 @@ import { runInThisContext } from "node:vm";
 import { buildSync, stop } from "esbuild";
 
 const entry = fileURLToPath(new URL("browser.ts", import.meta.url));
-const { outputFiles } = buildSync({ entryPoints: [entry], bundle: true, write: false, format: "iife", globalName: "bundle", target: "es2022" });
+const { outputFiles } = buildSync({
+  entryPoints: [entry],
+  bundle: true,
+  write: false,
+  format: "iife",
+  globalName: "bundle",
+  target: "es2022",
+});
 await stop();
 const { respond } = runInThisContext(`${outputFiles[0].text}; bundle`, { filename: "simulated.js" });
 

@@ -19,7 +19,9 @@ export interface CaptionLine {
 /** `lines` with a new or corrected one. An empty text takes a line back. */
 export function withLine(lines: CaptionLine[], line: CaptionLine): CaptionLine[] {
   const cut = { ...line, text: line.text.slice(-LINE_CHARS_MAX) };
-  const all = lines.some(({ key }) => key === line.key) ? lines.map((one) => (one.key === line.key ? cut : one)) : [...lines, cut];
+  const all = lines.some(({ key }) => key === line.key)
+    ? lines.map((one) => (one.key === line.key ? cut : one))
+    : [...lines, cut];
   const said = all.filter(({ text }) => text.trim() !== "");
   if (said.length <= LINES_MAX) return said;
 

@@ -25,7 +25,14 @@ export function hosting(call: CallContext): Feature {
 }
 
 function personItems(call: CallContext, { identity, name, local, microphoneOn, maySpeak, hand }: Person): MenuItem[] {
-  const remove = () => ask(call, { title: t("removeQuestion", { name }), text: t("removeText"), action: t("remove"), danger: true, run: () => removeAndBlock(call, identity) });
+  const remove = () =>
+    ask(call, {
+      title: t("removeQuestion", { name }),
+      text: t("removeText"),
+      action: t("remove"),
+      danger: true,
+      run: () => removeAndBlock(call, identity),
+    });
 
   const items: (MenuItem | false)[] = [
     !local && microphoneOn && { label: t("mute"), icon: "micOff", run: () => mute(call, identity) },
@@ -44,8 +51,16 @@ function ForAll({ call }: { call: CallContext }): JSX.Element | null {
   const raised = call.people().filter(({ hand }) => hand !== undefined);
   if (others().length === 0) return null;
 
-  const muteAll = (isKept: boolean) => forEach(call, others(), (identity) => (isKept ? setMutedByHost(call, identity, true) : mute(call, identity)));
-  const askToMute = () => ask(call, { title: t("muteAllQuestion"), text: t("muteAllText"), option: t("muteAllKeep"), action: t("muteAll"), run: muteAll });
+  const muteAll = (isKept: boolean) =>
+    forEach(call, others(), (identity) => (isKept ? setMutedByHost(call, identity, true) : mute(call, identity)));
+  const askToMute = () =>
+    ask(call, {
+      title: t("muteAllQuestion"),
+      text: t("muteAllText"),
+      option: t("muteAllKeep"),
+      action: t("muteAll"),
+      run: muteAll,
+    });
 
   const button = (label: string, people: Person[], work: (identity: string) => Promise<void>) => {
     const press = () => void forEach(call, people, work).catch((error: Error) => call.say(error.message));

@@ -6,7 +6,13 @@ import { t } from "../../words/meeting";
 import type { CallContext, Feature } from "../features";
 
 /** After these, another track may be the muted microphone, or none. */
-const EVENTS = [RoomEvent.TrackMuted, RoomEvent.TrackUnmuted, RoomEvent.LocalTrackPublished, RoomEvent.LocalTrackUnpublished, RoomEvent.ActiveDeviceChanged] as const;
+const EVENTS = [
+  RoomEvent.TrackMuted,
+  RoomEvent.TrackUnmuted,
+  RoomEvent.LocalTrackPublished,
+  RoomEvent.LocalTrackUnpublished,
+  RoomEvent.ActiveDeviceChanged,
+] as const;
 
 const PERIOD_MS = 150;
 /** The level, as root mean square, from which a sample counts as speech: -34 dB. */

@@ -46,7 +46,11 @@ function QuestionForm({ question, close }: { question: Question; close(): void }
       <p>{question.text}</p>
       {question.option !== undefined && (
         <label class="check">
-          <input type="checkbox" checked={isTicked} onChange={({ currentTarget }) => setTicked(currentTarget.checked)} />
+          <input
+            type="checkbox"
+            checked={isTicked}
+            onChange={({ currentTarget }) => setTicked(currentTarget.checked)}
+          />
           {question.option}
         </label>
       )}

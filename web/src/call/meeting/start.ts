@@ -37,22 +37,34 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
   addStyle(css);
   const call = contextOf(room, () => ticket().token, view, redraw);
 
-  const announce = () => void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
+  const announce = () =>
+    void room.localParticipant.publishData(new Uint8Array(), { reliable: true, topic: EGRESS_TOPIC }).catch(() => {});
   const deleteMessage = async ({ identity, guest, sentAt }: Message) => {
-    await call.api().ask("POST", `/v1/rooms/${encodeURIComponent(room.name)}/live/deletions`, { who: identity, guest, at: sentAt });
+    await call
+      .api()
+      .ask("POST", `/v1/rooms/${encodeURIComponent(room.name)}/live/deletions`, { who: identity, guest, at: sentAt });
   };
   const redrawWithChat = () => {
-    view.withChat((panel) => panel.setAudience({ isOnAir: live.isOnAir, deleteMessage: call.isHost() ? deleteMessage : undefined }));
+    view.withChat((panel) =>
+      panel.setAudience({ isOnAir: live.isOnAir, deleteMessage: call.isHost() ? deleteMessage : undefined }),
+    );
     redraw();
   };
-  const live: LiveControls = new LiveControls({ ...call, redraw: redrawWithChat, name: () => room.name, isCaptured: () => room.isRecording, announce });
+  const live: LiveControls = new LiveControls({
+    ...call,
+    redraw: redrawWithChat,
+    name: () => room.name,
+    isCaptured: () => room.isRecording,
+    announce,
+  });
   room.on(RoomEvent.RecordingStatusChanged, () => live.changed());
   room.on(RoomEvent.Reconnected, () => live.changed());
 
   const joinChat = () =>
     new LiveChat({ ...ticket(), room: room.name, identity: room.localParticipant.identity }, view.twins, {
       earlier: (messages) => view.addEarlier(messages),
-      message: (message) => view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
+      message: (message) =>
+        view.addMessage(message, message.viewer === true ? t("viewerNamed", { name: message.name }) : message.name),
       deleted: (isDeleted) => view.withChat((panel) => panel.remove(isDeleted)),
       signal: (signal) => live.hear(signal),
     });
@@ -69,7 +81,14 @@ export function startMeeting(room: Room, ticket: () => Ticket, view: CallView, r
     view.reactions?.show(new TextDecoder().decode(payload), displayName(sender));
   });
 
-  view.features = [notices(call), mutedHint(call), captions(call), ...FEATURES.map((start) => start(call)), live, hosting(call)];
+  view.features = [
+    notices(call),
+    mutedHint(call),
+    captions(call),
+    ...FEATURES.map((start) => start(call)),
+    live,
+    hosting(call),
+  ];
   redraw();
 
   return {

@@ -40,13 +40,19 @@ export function CallView({ api, say, path }: TabProps): JSX.Element {
 
   return (
     <section class="calls" aria-label={t("call")}>
-      <a class="calls-back" href="#history" ref={back}>{t("allCalls")}</a>
+      <a class="calls-back" href="#history" ref={back}>
+        {t("allCalls")}
+      </a>
       {loaded && (
         <>
           <Heading call={loaded.call} />
           <Incidents incidents={incidentsOf(participants)} />
           <Timeline api={api} say={say} url={url} participants={participants} span={spanOf(loaded.call, Date.now())} />
-          {loaded.hasMore && <button type="button" class="quiet small" onClick={loadMore}>{t("moreParticipants")}</button>}
+          {loaded.hasMore && (
+            <button type="button" class="quiet small" onClick={loadMore}>
+              {t("moreParticipants")}
+            </button>
+          )}
         </>
       )}
     </section>
@@ -59,7 +65,9 @@ async function load(api: Api, url: string, pages: number): Promise<Loaded> {
   const sessions: Session[] = [];
   let after: string | undefined = "";
   for (let page = 0; page < pages && after !== undefined; page += 1) {
-    const found: { sessions?: Session[]; next?: string } = await api.get(`${url}/sessions?limit=${PAGE_SIZE}&after=${after}`);
+    const found: { sessions?: Session[]; next?: string } = await api.get(
+      `${url}/sessions?limit=${PAGE_SIZE}&after=${after}`,
+    );
     sessions.push(...(found.sessions ?? []));
     after = found.next;
   }
@@ -72,7 +80,9 @@ function Heading({ call }: { call: Call }): JSX.Element {
 
   return (
     <header class="calls-head">
-      <h2><bdi>{call.room}</bdi></h2>
+      <h2>
+        <bdi>{call.room}</bdi>
+      </h2>
       {call.endedAt === undefined && <Mark>{t("open")}</Mark>}
       <p>{facts.join(" · ")}</p>
     </header>
@@ -86,9 +96,19 @@ function Incidents({ incidents }: { incidents: Incident[] }): JSX.Element {
   return (
     <div class="calls-card">
       <h3>{t("findings")}</h3>
-      {incidents.length === 0 ? <p>{t("noFindings")}</p> : <ul class="calls-findings">{shown.map((incident) => <li key={`${incident.kind} ${incident.from} ${incident.names}`}>{sentence(incident)}</li>)}</ul>}
+      {incidents.length === 0 ? (
+        <p>{t("noFindings")}</p>
+      ) : (
+        <ul class="calls-findings">
+          {shown.map((incident) => (
+            <li key={`${incident.kind} ${incident.from} ${incident.names}`}>{sentence(incident)}</li>
+          ))}
+        </ul>
+      )}
       {incidents.length > INCIDENTS_FIRST && (
-        <button type="button" class="quiet small" onClick={() => setShowsAll(!showsAll)}>{showsAll ? t("showFewer") : t("showAll", { total: incidents.length })}</button>
+        <button type="button" class="quiet small" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? t("showFewer") : t("showAll", { total: incidents.length })}
+        </button>
       )}
     </div>
   );

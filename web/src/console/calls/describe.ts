@@ -43,9 +43,21 @@ export function reason({ leaveReason }: Session): string {
 }
 
 /** What a client has said of itself, such as `chrome 140 · linux · js 2.15`. */
-export function device({ browser, browserVersion, os, osVersion, model, sdk, sdkVersion, network }: Device = {}): string {
+export function device({
+  browser,
+  browserVersion,
+  os,
+  osVersion,
+  model,
+  sdk,
+  sdkVersion,
+  network,
+}: Device = {}): string {
   const parts = [[model], [browser, browserVersion], [os, osVersion], [sdk, sdkVersion], [network]];
-  return parts.map((words) => words.filter(Boolean).join(" ")).filter(Boolean).join(" · ");
+  return parts
+    .map((words) => words.filter(Boolean).join(" "))
+    .filter(Boolean)
+    .join(" · ");
 }
 
 /** An incident as a sentence. */

@@ -28,14 +28,23 @@ interface Props {
 export function Details({ api, say, url, span, participant }: Props): JSX.Element {
   const load = async (): Promise<Sample[]> => {
     const charted = participant.sessions.slice(-CHARTED_MAX);
-    const sessions = await Promise.all(charted.map(({ id }) => api.get<Session>(`${url}/sessions/${encodeURIComponent(id)}`)));
+    const sessions = await Promise.all(
+      charted.map(({ id }) => api.get<Session>(`${url}/sessions/${encodeURIComponent(id)}`)),
+    );
     return sessions.flatMap(({ samples = [] }) => samples);
   };
   const [samples] = usePolled(load, [participant.identity], say, EVERY_MS);
 
   return (
     <div class="calls-details">
-      <Table label={t("sessionsOf", { name: participant.name })} columns={columns()} rows={participant.sessions} rowKey={({ id, joinedAt }) => `${id} ${joinedAt}`} empty="" finds={false} />
+      <Table
+        label={t("sessionsOf", { name: participant.name })}
+        columns={columns()}
+        rows={participant.sessions}
+        rowKey={({ id, joinedAt }) => `${id} ${joinedAt}`}
+        empty=""
+        finds={false}
+      />
       {samples && (samples.length === 0 ? <p>{t("noSamples")}</p> : <Charts samples={samples} span={span} />)}
     </div>
   );
@@ -48,7 +57,13 @@ function columns(): Column<Session>[] {
     shownColumn(t("left"), ({ leftAt }) => (leftAt === undefined ? undefined : Number(leftAt)), clock),
     { title: t("reason"), value: reason },
     { title: t("device"), value: (session) => device(session.device) },
-    { title: t("nodes"), value: (session) => staysOf(session, 0).map(({ node }) => node).join(" → ") },
+    {
+      title: t("nodes"),
+      value: (session) =>
+        staysOf(session, 0)
+          .map(({ node }) => node)
+          .join(" → "),
+    },
   ];
 }
 
@@ -63,21 +78,44 @@ function Charts({ samples, span }: { samples: Sample[]; span: Span }): JSX.Eleme
     { name: t("received"), hue: RECEIVED_HUE, points: pointsOf(samples, received, stepMs) },
   ];
 
-  const loss = both(({ upLossPermille = 0 }) => upLossPermille / 10, ({ downLossPermille = 0 }) => downLossPermille / 10);
-  const bitrate = both(({ upKbps = 0 }) => upKbps, ({ downKbps = 0 }) => downKbps);
+  const loss = both(
+    ({ upLossPermille = 0 }) => upLossPermille / 10,
+    ({ downLossPermille = 0 }) => downLossPermille / 10,
+  );
+  const bitrate = both(
+    ({ upKbps = 0 }) => upKbps,
+    ({ downKbps = 0 }) => downKbps,
+  );
   const frozen = one(({ frozenMs = 0, durationMs }) => (100 * Number(frozenMs)) / Number(durationMs));
   const frozenMs = samples.reduce((sum, sample) => sum + Number(sample.frozenMs ?? 0), 0);
 
   return (
     <>
       <ul class="calls-legend">
-        {loss.map(({ name, hue = 0 }) => <li key={name} style={{ "--hue": hue }}>{name}</li>)}
+        {loss.map(({ name, hue = 0 }) => (
+          <li key={name} style={{ "--hue": hue }}>
+            {name}
+          </li>
+        ))}
       </ul>
       <div class="plots">
         <Chart title={t("loss")} hint={t("lossHint")} lines={loss} format={percent} {...frame} />
-        <Chart title={t("roundTrip")} hint={t("roundTripHint")} lines={one(({ roundTripMs }) => roundTripMs)} format={(ms) => amount(ms, "millisecond")} {...frame} />
+        <Chart
+          title={t("roundTrip")}
+          hint={t("roundTripHint")}
+          lines={one(({ roundTripMs }) => roundTripMs)}
+          format={(ms) => amount(ms, "millisecond")}
+          {...frame}
+        />
         <Chart title={t("bitrate")} lines={bitrate} format={(kbps) => amount(kbps, "kilobit-per-second")} {...frame} />
-        <Chart title={t("frozen")} hint={t("frozenHint")} value={duration(frozenMs)} lines={frozen} format={percent} {...frame} />
+        <Chart
+          title={t("frozen")}
+          hint={t("frozenHint")}
+          value={duration(frozenMs)}
+          lines={frozen}
+          format={percent}
+          {...frame}
+        />
       </div>
     </>
   );

@@ -101,7 +101,9 @@ export function participantsOf(sessions: Session[]): Participant[] {
 
 /** The findings of all, in order. The death of a node is one incident, however many it hit. */
 export function incidentsOf(participants: Participant[]): Incident[] {
-  const all = participants.flatMap(({ name, sessions }) => sessions.flatMap(({ findings = [] }) => findings.map((finding) => ({ ...finding, names: [name] }))));
+  const all = participants.flatMap(({ name, sessions }) =>
+    sessions.flatMap(({ findings = [] }) => findings.map((finding) => ({ ...finding, names: [name] }))),
+  );
   all.sort((one, other) => Number(one.from) - Number(other.from));
 
   const incidents: Incident[] = [];
@@ -121,7 +123,11 @@ function isSameDeath(earlier: Incident, later: Incident): boolean {
 
 /** The time that a session spent on each of its nodes. */
 export function staysOf({ stays, leftAt }: Session, now: number): (Span & { node: number })[] {
-  return stays.map(({ node = 0, since }, index) => ({ node, from: Number(since), to: Number(stays[index + 1]?.since ?? leftAt ?? now) }));
+  return stays.map(({ node = 0, since }, index) => ({
+    node,
+    from: Number(since),
+    to: Number(stays[index + 1]?.since ?? leftAt ?? now),
+  }));
 }
 
 /** The distance between the points of a chart, and the one beyond which its line breaks. */
@@ -138,6 +144,9 @@ export function pointsOf(samples: Sample[], read: (sample: Sample) => number | u
 
     const durationMs = Number(sample.durationMs);
     const steps = Math.max(1, Math.ceil(durationMs / stepMs));
-    return Array.from({ length: steps + 1 }, (_, step) => ({ at: Number(sample.at) + (durationMs * step) / steps, value }));
+    return Array.from({ length: steps + 1 }, (_, step) => ({
+      at: Number(sample.at) + (durationMs * step) / steps,
+      value,
+    }));
   });
 }

@@ -31,29 +31,68 @@ interface Search {
 
 export function HistoryTab(props: TabProps): JSX.Element {
   const [search, setSearch] = useState<Search>({ room: "", identity: "", cursors: [] });
-  return props.path === "" ? <CallList {...props} search={search} setSearch={setSearch} /> : <CallView key={props.path} {...props} />;
+  return props.path === "" ? (
+    <CallList {...props} search={search} setSearch={setSearch} />
+  ) : (
+    <CallView key={props.path} {...props} />
+  );
 }
 
-function CallList({ api, say, search, setSearch }: TabProps & { search: Search; setSearch: (search: Search) => void }): JSX.Element {
+function CallList({
+  api,
+  say,
+  search,
+  setSearch,
+}: TabProps & { search: Search; setSearch: (search: Search) => void }): JSX.Element {
   const { room, identity, cursors } = search;
   const query = String(new URLSearchParams({ room, identity, after: cursors.at(-1) ?? "" }));
   const [page] = usePolled(() => api.get<CallPage>(`/v1/history/calls?${query}`), [query], say);
 
   const next = page?.next;
   const isSearching = room !== "" || identity !== "";
-  const find = (value: (name: string) => string) => setSearch({ room: value("room"), identity: value("identity"), cursors: [] });
+  const find = (value: (name: string) => string) =>
+    setSearch({ room: value("room"), identity: value("identity"), cursors: [] });
 
   return (
     <section class="calls" aria-label={t("calls")}>
       <Form action={t("find")} work={find} say={say}>
-        <Field label={t("room")}><input name="room" type="search" dir="auto" defaultValue={room} /></Field>
-        <Field label={t("identity")}><input name="identity" type="search" dir="auto" defaultValue={identity} /></Field>
+        <Field label={t("room")}>
+          <input name="room" type="search" dir="auto" defaultValue={room} />
+        </Field>
+        <Field label={t("identity")}>
+          <input name="identity" type="search" dir="auto" defaultValue={identity} />
+        </Field>
       </Form>
-      <Table label={t("calls")} columns={columns()} rows={page && (page.calls ?? [])} rowKey={({ id }) => id} empty={isSearching ? t("noneFound") : t("noCalls")} finds={false} />
+      <Table
+        label={t("calls")}
+        columns={columns()}
+        rows={page && (page.calls ?? [])}
+        rowKey={({ id }) => id}
+        empty={isSearching ? t("noneFound") : t("noCalls")}
+        finds={false}
+      />
       <div class="calls-foot">
-        {page && <p>{page.retentionDays === undefined ? t("turnedOff") : t("keptFor", { count: page.retentionDays })}</p>}
-        {cursors.length > 0 && <button type="button" class="quiet small" onClick={() => setSearch({ ...search, cursors: cursors.slice(0, -1) })}>{t("newer")}</button>}
-        {next !== undefined && <button type="button" class="quiet small" onClick={() => setSearch({ ...search, cursors: [...cursors, next] })}>{t("older")}</button>}
+        {page && (
+          <p>{page.retentionDays === undefined ? t("turnedOff") : t("keptFor", { count: page.retentionDays })}</p>
+        )}
+        {cursors.length > 0 && (
+          <button
+            type="button"
+            class="quiet small"
+            onClick={() => setSearch({ ...search, cursors: cursors.slice(0, -1) })}
+          >
+            {t("newer")}
+          </button>
+        )}
+        {next !== undefined && (
+          <button
+            type="button"
+            class="quiet small"
+            onClick={() => setSearch({ ...search, cursors: [...cursors, next] })}
+          >
+            {t("older")}
+          </button>
+        )}
       </div>
     </section>
   );
@@ -66,12 +105,24 @@ function columns(): Column<Call>[] {
   };
 
   return [
-    { title: t("room"), value: ({ room }) => room, cell: ({ id, room }) => <a href={`#history/${encodeURIComponent(id)}`}><bdi>{room}</bdi></a> },
+    {
+      title: t("room"),
+      value: ({ room }) => room,
+      cell: ({ id, room }) => (
+        <a href={`#history/${encodeURIComponent(id)}`}>
+          <bdi>{room}</bdi>
+        </a>
+      ),
+    },
     timeColumn(t("started"), ({ startedAt }) => startedAt),
     shownColumn(t("duration"), lasted, duration),
     { title: t("participants"), value: ({ participantCount }) => participantCount },
     { title: t("nodes"), value: ({ nodes = [] }) => nodes.join(", ") },
-    { title: t("state"), value: ({ troubledSessionCount = 0 }) => troubledSessionCount, cell: (call) => <State call={call} /> },
+    {
+      title: t("state"),
+      value: ({ troubledSessionCount = 0 }) => troubledSessionCount,
+      cell: (call) => <State call={call} />,
+    },
   ];
 }
 
@@ -79,7 +130,11 @@ function State({ call: { endedAt, troubledSessionCount } }: { call: Call }): JSX
   return (
     <span class="calls-marks">
       {endedAt === undefined && <Mark>{t("open")}</Mark>}
-      {troubledSessionCount === undefined ? <Mark look="good">{t("noProblems")}</Mark> : <Mark look="bad">{t("troubled", { count: troubledSessionCount })}</Mark>}
+      {troubledSessionCount === undefined ? (
+        <Mark look="good">{t("noProblems")}</Mark>
+      ) : (
+        <Mark look="bad">{t("troubled", { count: troubledSessionCount })}</Mark>
+      )}
     </span>
   );
 }

@@ -30,7 +30,9 @@ export function Timeline({ participants, ...props }: Props & { participants: Par
         </span>
       </div>
       <ul>
-        {participants.map((participant) => <Row key={participant.identity} participant={participant} {...props} />)}
+        {participants.map((participant) => (
+          <Row key={participant.identity} participant={participant} {...props} />
+        ))}
       </ul>
     </div>
   );
@@ -43,7 +45,9 @@ function Row({ participant, ...props }: Props & { participant: Participant }): J
   return (
     <li data-identity={participant.identity}>
       <button type="button" class="calls-row" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-        <span class="calls-name"><bdi>{participant.name}</bdi></span>
+        <span class="calls-name">
+          <bdi>{participant.name}</bdi>
+        </span>
         <Track participant={participant} span={props.span} />
         <span class="calls-reason">{latest && reason(latest)}</span>
       </button>
@@ -60,10 +64,17 @@ function Track({ participant: { name, sessions }, span }: { participant: Partici
   return (
     <span class="calls-track" aria-hidden="true">
       {stays.map((stay) => (
-        <span key={stay.from} class="calls-stay" style={{ ...place(stay, span), "--hue": hueOf(stay.node) }}>{t("node", { node: String(stay.node) })}</span>
+        <span key={stay.from} class="calls-stay" style={{ ...place(stay, span), "--hue": hueOf(stay.node) }}>
+          {t("node", { node: String(stay.node) })}
+        </span>
       ))}
       {findings.map((finding) => (
-        <span key={finding.kind + finding.from} class="calls-finding" title={sentence({ ...finding, names: [name] })} style={place({ from: Number(finding.from), to: Number(finding.until ?? finding.from) }, span)} />
+        <span
+          key={finding.kind + finding.from}
+          class="calls-finding"
+          title={sentence({ ...finding, names: [name] })}
+          style={place({ from: Number(finding.from), to: Number(finding.until ?? finding.from) }, span)}
+        />
       ))}
     </span>
   );
@@ -71,6 +82,7 @@ function Track({ participant: { name, sessions }, span }: { participant: Partici
 
 /** Time runs from left to right in every language, as in the charts. */
 function place(part: Span, whole: Span): { left: string; width: string } {
-  const share = (at: number): number => Math.min(1, Math.max(0, (at - whole.from) / Math.max(1, whole.to - whole.from)));
+  const share = (at: number): number =>
+    Math.min(1, Math.max(0, (at - whole.from) / Math.max(1, whole.to - whole.from)));
   return { left: `${share(part.from) * 100}%`, width: `${(share(part.to) - share(part.from)) * 100}%` };
 }

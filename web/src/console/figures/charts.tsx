@@ -37,15 +37,36 @@ export function FigureCharts({ api, say, range, measures }: TabProps & { measure
 
   const chart = ({ name, title, hint, together, format }: Measure) => {
     const value = latest(all, name, together);
-    const lines = all.nodes.map((one) => ({ name: t("nodeNumber", { node: String(one.node) }), hue: hueOf(one.node), points: pointsOf(one, name, all), isStale: !one.answers }));
+    const lines = all.nodes.map((one) => ({
+      name: t("nodeNumber", { node: String(one.node) }),
+      hue: hueOf(one.node),
+      points: pointsOf(one, name, all),
+      isStale: !one.answers,
+    }));
     const frame = { from: all.from * 1_000, to: all.to * 1_000, gapMs: all.step * 1_500 };
-    return <Chart key={name} title={title} hint={hint} value={value === undefined ? "–" : format(value)} lines={lines} format={format} {...frame} />;
+    return (
+      <Chart
+        key={name}
+        title={title}
+        hint={hint}
+        value={value === undefined ? "–" : format(value)}
+        lines={lines}
+        format={format}
+        {...frame}
+      />
+    );
   };
   return (
     <>
       <ul class="legend">
         {all.nodes.map((one) => (
-          <li key={one.node} class={one.answers ? "node-name" : "node-name stale"} style={{ "--hue": String(hueOf(one.node)) }}>{legendOf(one)}</li>
+          <li
+            key={one.node}
+            class={one.answers ? "node-name" : "node-name stale"}
+            style={{ "--hue": String(hueOf(one.node)) }}
+          >
+            {legendOf(one)}
+          </li>
         ))}
       </ul>
       {all.nodes.every(({ at }) => at.length === 0) && <p class="about">{t("noFigures")}</p>}

@@ -26,7 +26,10 @@ export function figuresPath({ ms, end }: Range): string {
 
 /** `fresh`, in which a node that does not answer has the figures that it gave `before`. */
 export function withLastKnown(fresh: Figures, before: Figures | undefined): Figures {
-  const known = (silent: NodeFigures) => ({ ...(before?.nodes.find(({ node }) => node === silent.node) ?? silent), answers: false });
+  const known = (silent: NodeFigures) => ({
+    ...(before?.nodes.find(({ node }) => node === silent.node) ?? silent),
+    answers: false,
+  });
   return { ...fresh, nodes: fresh.nodes.map((one) => (one.answers ? one : known(one))) };
 }
 

@@ -17,7 +17,9 @@ export function useHealth(api: Api): [health: Health | undefined, problem: unkno
   const load = async (): Promise<Health> => {
     const health = await api.get<Health>("/v1/health");
     // The console goes on with these when the node that served it fails.
-    api.know(health.nodes.flatMap(({ node, http, linked }) => (linked && node !== health.node ? (baseOf(http) ?? []) : [])));
+    api.know(
+      health.nodes.flatMap(({ node, http, linked }) => (linked && node !== health.node ? (baseOf(http) ?? []) : [])),
+    );
     return health;
   };
   const [health] = usePolled(load, [], setProblem, EVERY_MS);
@@ -35,12 +37,21 @@ interface LineProps {
 export function HealthLine({ health, problem, isOpen }: LineProps): JSX.Element {
   const [worst, ...others] = health?.findings ?? [];
   const failure = problem === undefined ? undefined : problemOf(problem);
-  const [text, action] = failure ? [t("healthUnknown", { cause: failure.title }), failure.advice] : worst ? wordsOf(worst) : [t(health ? "allIsWell" : "loading"), ""];
+  const [text, action] = failure
+    ? [t("healthUnknown", { cause: failure.title }), failure.advice]
+    : worst
+      ? wordsOf(worst)
+      : [t(health ? "allIsWell" : "loading"), ""];
 
   return (
     <section class="health" aria-label={t("health")}>
-      <p class={`finding ${failure ? "critical" : (health?.status ?? "")}`} role="status" title={health && t("seenBy", { node: String(health.node) })}>
-        <strong>{text}</strong> <span>{action}</span> {!isOpen && others.length > 0 && <a href="#overview">{t("moreFindings", { count: others.length })}</a>}
+      <p
+        class={`finding ${failure ? "critical" : (health?.status ?? "")}`}
+        role="status"
+        title={health && t("seenBy", { node: String(health.node) })}
+      >
+        <strong>{text}</strong> <span>{action}</span>{" "}
+        {!isOpen && others.length > 0 && <a href="#overview">{t("moreFindings", { count: others.length })}</a>}
       </p>
       {isOpen && others.length > 0 && (
         <ul>
@@ -59,7 +70,10 @@ export function HealthLine({ health, problem, isOpen }: LineProps): JSX.Element 
 export function Sums({ health }: { health: Health | undefined }): JSX.Element {
   const sums: [string, string | undefined][] = [
     [t("leader"), health && (health.leader === null ? t("none") : t("nodeNumber", { node: String(health.leader) }))],
-    [t("tabNodes"), health && t("someOf", { some: health.nodes.filter(({ linked }) => linked).length, all: health.nodes.length })],
+    [
+      t("tabNodes"),
+      health && t("someOf", { some: health.nodes.filter(({ linked }) => linked).length, all: health.nodes.length }),
+    ],
     [t("tabRooms"), health && short(health.rooms)],
     [t("participants"), health && short(health.participants)],
     [t("viewers"), health && short(health.viewers)],

@@ -44,7 +44,10 @@ export function wordsOf(finding: Finding): [text: string, action: string] {
   const node = String(finding.node);
   const nodes = new Intl.ListFormat(locale()).format((finding.nodes ?? []).map(String));
   const free = bytes(finding.freeBytes);
-  const when = new Intl.RelativeTimeFormat(locale()).format(hours < 48 ? hours : Math.floor(hours / 24), hours < 48 ? "hour" : "day");
+  const when = new Intl.RelativeTimeFormat(locale()).format(
+    hours < 48 ? hours : Math.floor(hours / 24),
+    hours < 48 ? "hour" : "day",
+  );
 
   const known: Record<string, [string, string]> = {
     noQuorum: [t("noQuorum", { reached, voters }), t("noQuorumAction")],
@@ -67,7 +70,10 @@ export function wordsOf(finding: Finding): [text: string, action: string] {
     objectsLost: [t("objectsLost", { count }), t("objectsLostAction")],
     objectsUnavailable: [t("objectsUnavailable", { count }), t("objectsUnavailableAction")],
     objectsLackCopies: [t("objectsLackCopies", { count }), t("objectsLackCopiesAction")],
-    configuration: [t("configuration", { count: finding.nodes?.length ?? 0, nodes, warning }), t("configurationAction")],
+    configuration: [
+      t("configuration", { count: finding.nodes?.length ?? 0, nodes, warning }),
+      t("configurationAction"),
+    ],
     notice: [warning, t("noticeAction")],
   };
   return known[finding.kind] ?? [finding.text, finding.action];

@@ -41,7 +41,10 @@ export function Chart({ title, hint, value, lines, from, to, gapMs, format }: Pr
   // From 0 at the left edge to 1 at the right one.
   const [cursor, setCursor] = useState<number>();
   const top = lines.reduce((most, { points }) => points.reduce((high, point) => Math.max(high, point.value), most), 0);
-  const clock = (at: number) => new Date(at).toLocaleTimeString(locale(), { timeStyle: to - from <= 3_600_000 && cursor !== undefined ? "medium" : "short" });
+  const clock = (at: number) =>
+    new Date(at).toLocaleTimeString(locale(), {
+      timeStyle: to - from <= 3_600_000 && cursor !== undefined ? "medium" : "short",
+    });
 
   const readOut = (share: number): string => {
     const at = from + share * (to - from);
@@ -69,10 +72,25 @@ export function Chart({ title, hint, value, lines, from, to, gapMs, format }: Pr
         <span title={hint}>{title}</span>
         <strong>{value}</strong>
       </figcaption>
-      <div class="canvas" role="slider" tabIndex={0} aria-label={title} aria-valuenow={Math.round((cursor ?? 1) * 100)} aria-valuetext={readOut(cursor ?? 1)} onPointerMove={point} onPointerLeave={leave} onKeyDown={step} onBlur={leave}>
+      <div
+        class="canvas"
+        role="slider"
+        tabIndex={0}
+        aria-label={title}
+        aria-valuenow={Math.round((cursor ?? 1) * 100)}
+        aria-valuetext={readOut(cursor ?? 1)}
+        onPointerMove={point}
+        onPointerLeave={leave}
+        onKeyDown={step}
+        onBlur={leave}
+      >
         <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
           {lines.map(({ name, hue, points, isStale }) => (
-            <path key={name} d={trace(points, { from, to, top, gapMs })} style={{ stroke: isStale ? "var(--muted)" : hue === undefined ? "var(--accent)" : `hsl(${hue} 55% 48%)` }} />
+            <path
+              key={name}
+              d={trace(points, { from, to, top, gapMs })}
+              style={{ stroke: isStale ? "var(--muted)" : hue === undefined ? "var(--accent)" : `hsl(${hue} 55% 48%)` }}
+            />
           ))}
         </svg>
         {cursor !== undefined && <div class="cursor" style={{ left: `${cursor * 100}%` }} />}
@@ -84,7 +102,9 @@ export function Chart({ title, hint, value, lines, from, to, gapMs, format }: Pr
           <span>{clock(to)}</span>
         </div>
       ) : (
-        <div class="axis"><bdi>{readOut(cursor)}</bdi></div>
+        <div class="axis">
+          <bdi>{readOut(cursor)}</bdi>
+        </div>
       )}
     </figure>
   );

@@ -41,7 +41,14 @@ export function Action({ text, work, say, question, label, about, needs = "viewe
   };
   // Not `disabled`: that would take the focus away.
   return (
-    <button type="button" class={isAsking ? "quiet small sure" : "quiet small"} aria-label={isAsking ? undefined : label} aria-description={about} aria-disabled={isBusy} onClick={press}>
+    <button
+      type="button"
+      class={isAsking ? "quiet small sure" : "quiet small"}
+      aria-label={isAsking ? undefined : label}
+      aria-description={about}
+      aria-disabled={isBusy}
+      onClick={press}
+    >
       {isAsking ? question : text}
     </button>
   );
@@ -64,7 +71,16 @@ interface FormProps {
 }
 
 /** Fields in a row, with a button that runs `work` and reports the outcome through `say`. */
-export function Form({ action, work, say, children, after, isUpright, formRef, needs = "viewer" }: FormProps): JSX.Element | null {
+export function Form({
+  action,
+  work,
+  say,
+  children,
+  after,
+  isUpright,
+  formRef,
+  needs = "viewer",
+}: FormProps): JSX.Element | null {
   const [isBusy, run] = useWork(say);
   if (!hasRole(needs)) return null;
 
@@ -78,7 +94,9 @@ export function Form({ action, work, say, children, after, isUpright, formRef, n
   return (
     <form ref={formRef} class={isUpright ? "row-form upright" : "row-form"} aria-label={action} onSubmit={submit}>
       {children}
-      <button type="submit" class="quiet" aria-disabled={isBusy}>{action}</button>
+      <button type="submit" class="quiet" aria-disabled={isBusy}>
+        {action}
+      </button>
       {after}
     </form>
   );
@@ -97,7 +115,11 @@ export function Field({ label, children }: { label: string; children: ComponentC
 
 /** The options of a `select`, from their values and texts. The one with the value `first` is chosen at first. */
 export function options(choices: [value: string, text: string][], first?: string): JSX.Element[] {
-  return choices.map(([value, text]) => <option key={value} value={value} selected={value === first}>{text}</option>);
+  return choices.map(([value, text]) => (
+    <option key={value} value={value} selected={value === first}>
+      {text}
+    </option>
+  ));
 }
 
 /** How a state is coloured. */
@@ -110,7 +132,11 @@ export function Mark({ look = "neutral", children }: { look?: Look; children: Co
 
 /** Somebody's text, which may take several lines. */
 export function Prose({ text }: { text: string | undefined }): JSX.Element {
-  return <div class="prose" dir="auto">{text}</div>;
+  return (
+    <div class="prose" dir="auto">
+      {text}
+    </div>
+  );
 }
 
 function useWork(say: Say): [isBusy: boolean, run: (work: () => unknown) => void] {

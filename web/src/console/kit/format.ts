@@ -19,17 +19,30 @@ export function ago(seconds: number): string {
 
 /** A number with about three digits. */
 export function short(value: number): string {
-  const digits = value >= 100 && value < 10_000 ? { maximumFractionDigits: 0 } : value < 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 3 };
+  const digits =
+    value >= 100 && value < 10_000
+      ? { maximumFractionDigits: 0 }
+      : value < 1
+        ? { maximumFractionDigits: 2 }
+        : { maximumSignificantDigits: 3 };
   return value.toLocaleString(locale(), { notation: value >= 10_000 ? "compact" : "standard", ...digits });
 }
 
 /** A number with one of the units that `Intl` knows, such as `millisecond`, `percent` or `megabit-per-second`. */
 export function amount(value: number, unit: string): string {
-  return value.toLocaleString(locale(), { style: "unit", unit, maximumFractionDigits: value >= 100 ? 0 : value >= 10 ? 1 : 2 });
+  return value.toLocaleString(locale(), {
+    style: "unit",
+    unit,
+    maximumFractionDigits: value >= 100 ? 0 : value >= 10 ? 1 : 2,
+  });
 }
 
 /** A column that sorts by a number, and shows it in words. */
-export function shownColumn<Row>(title: string, value: (row: Row) => number | undefined, shown: (value: number) => string): Column<Row> {
+export function shownColumn<Row>(
+  title: string,
+  value: (row: Row) => number | undefined,
+  shown: (value: number) => string,
+): Column<Row> {
   const cell = (row: Row): string => {
     const number = value(row);
     return number === undefined ? "" : shown(number);

@@ -62,7 +62,12 @@ export async function readPages<Row>(wanted: number, read: (after: string) => Pr
 }
 
 /** A list that grows by a press on "More". `keys` and `everyMs` are those of `usePolled`. */
-export function useLongList<Row>(read: (after: string) => Promise<Page<Row>>, keys: unknown[], say: Say, everyMs?: number): List<Row> {
+export function useLongList<Row>(
+  read: (after: string) => Promise<Page<Row>>,
+  keys: unknown[],
+  say: Say,
+  everyMs?: number,
+): List<Row> {
   const key = JSON.stringify(keys);
   const wanted = useRef({ key, rows: MORE_ROWS }).current;
   if (wanted.key !== key) Object.assign(wanted, { key, rows: MORE_ROWS });
@@ -72,11 +77,22 @@ export function useLongList<Row>(read: (after: string) => Promise<Page<Row>>, ke
     wanted.rows += MORE_ROWS;
     return reload();
   };
-  return { rows: page?.rows, reload, buttons: <div class="pager">{page?.next ? <Action text={t("more")} work={more} say={say} /> : null}</div> };
+  return {
+    rows: page?.rows,
+    reload,
+    buttons: <div class="pager">{page?.next ? <Action text={t("more")} work={more} say={say} /> : null}</div>,
+  };
 }
 
 /** One page at a time of the list `name` at `path`. Empty `filters` do not filter; `cursor` names the parameter. */
-export function usePager<Row>(api: Api, say: Say, path: string, name: string, filters: Record<string, string> = {}, cursor = "after"): List<Row> {
+export function usePager<Row>(
+  api: Api,
+  say: Say,
+  path: string,
+  name: string,
+  filters: Record<string, string> = {},
+  cursor = "after",
+): List<Row> {
   const key = JSON.stringify(filters);
   // The cursors of the pages before and of this one.
   const [turned, setTurned] = useState({ key, cursors: [] as string[] });
@@ -88,8 +104,12 @@ export function usePager<Row>(api: Api, say: Say, path: string, name: string, fi
   const hasNext = page === undefined ? cursors.length > 0 : page.next !== "";
   const buttons = (
     <div class="pager">
-      {cursors.length > 0 && <Action text={t("previous")} work={() => setTurned({ key, cursors: cursors.slice(0, -1) })} say={say} />}
-      {hasNext && <Action text={t("next")} work={() => page && setTurned({ key, cursors: [...cursors, page.next] })} say={say} />}
+      {cursors.length > 0 && (
+        <Action text={t("previous")} work={() => setTurned({ key, cursors: cursors.slice(0, -1) })} say={say} />
+      )}
+      {hasNext && (
+        <Action text={t("next")} work={() => page && setTurned({ key, cursors: [...cursors, page.next] })} say={say} />
+      )}
     </div>
   );
   return { rows: page?.rows, total: page?.total, reload, buttons };

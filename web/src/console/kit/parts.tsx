@@ -46,12 +46,25 @@ export function Drawer({ title, children }: { title: string; children: Component
 
 /** Text on one line, cut if it is long; with `href` a link. */
 export function Short({ text, href, isExternal }: { text: string; href?: string; isExternal?: boolean }): JSX.Element {
-  if (href === undefined) return <span class="short" title={text} dir="auto">{text}</span>;
-  return <a class="short" title={text} dir="auto" href={href} target={isExternal ? "_blank" : undefined} rel="noopener">{text}</a>;
+  if (href === undefined)
+    return (
+      <span class="short" title={text} dir="auto">
+        {text}
+      </span>
+    );
+  return (
+    <a class="short" title={text} dir="auto" href={href} target={isExternal ? "_blank" : undefined} rel="noopener">
+      {text}
+    </a>
+  );
 }
 
 /** A column of texts that are cut if they are long, and with `href` links. */
-export function shortColumn<Row>(title: string, text: (row: Row) => string, href?: (row: Row) => string | undefined): Column<Row> {
+export function shortColumn<Row>(
+  title: string,
+  text: (row: Row) => string,
+  href?: (row: Row) => string | undefined,
+): Column<Row> {
   return { title, value: text, cell: (row) => text(row) !== "" && <Short text={text(row)} href={href?.(row)} /> };
 }
 

@@ -12,7 +12,9 @@ export interface Order {
 /** Whether each word of `query` occurs in one of `values`, whatever its case and accents. */
 export function matches(values: Value[], query: string): boolean {
   const text = fold(values.filter((value) => typeof value === "string").join("\n"));
-  return fold(query).split(/\s+/).every((word) => text.includes(word));
+  return fold(query)
+    .split(/\s+/)
+    .every((word) => text.includes(word));
 }
 
 /** `rows` in the order of their values, with "room 2" before "room 10". Rows without a value come last. */

@@ -30,8 +30,19 @@ export function useSearch({ label, placeholder = label, button }: Texts, say: Sa
   const form = (
     <search>
       <form class="search" onSubmit={submit}>
-        <input type="search" name="text" aria-label={label} placeholder={placeholder} autocapitalize="none" autocomplete="off" spellcheck={false} maxLength={64} />
-        <button type="submit" class="quiet small">{button}</button>
+        <input
+          type="search"
+          name="text"
+          aria-label={label}
+          placeholder={placeholder}
+          autocapitalize="none"
+          autocomplete="off"
+          spellcheck={false}
+          maxLength={64}
+        />
+        <button type="submit" class="quiet small">
+          {button}
+        </button>
       </form>
     </search>
   );
@@ -39,10 +50,18 @@ export function useSearch({ label, placeholder = label, button }: Texts, say: Sa
 }
 
 /** Reads pages of `/v1/NAME`, which is in the order of ids, with the rows whose id starts with `begin`. */
-export function beginningWith<Row>(api: Api, name: string, id: (row: Row) => string, begin: string): (after: string) => Promise<Page<Row>> {
+export function beginningWith<Row>(
+  api: Api,
+  name: string,
+  id: (row: Row) => string,
+  begin: string,
+): (after: string) => Promise<Page<Row>> {
   return async (after) => {
     // A page begins after its cursor, so the row that is called just so is asked for by itself.
-    const exact = after === "" && begin !== "" ? await find<Row>(api, `/v1/${name}/${encodeURIComponent(begin)}`, [400, 404]) : undefined;
+    const exact =
+      after === "" && begin !== ""
+        ? await find<Row>(api, `/v1/${name}/${encodeURIComponent(begin)}`, [400, 404])
+        : undefined;
     const page = await readPage<Row>(api, withQuery(`/v1/${name}`, { limit: MORE_ROWS, after: after || begin }), name);
     const { rows, over } = rowsFrom(page.rows, id, begin);
     return { rows: exact === undefined ? rows : [exact, ...rows], next: over ? "" : page.next };

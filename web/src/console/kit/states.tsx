@@ -30,5 +30,9 @@ export function StateMark({ state, look = lookOf(state) }: { state: string; look
 
 /** A table's column of states; `looks` has the colours that differ from the usual ones. */
 export function stateColumn<Row>(title: string, state: (row: Row) => string, looks: Record<string, Look> = {}) {
-  return { title, value: (row: Row) => word(state(row)), cell: (row: Row) => <StateMark state={state(row)} look={looks[state(row)]} /> };
+  return {
+    title,
+    value: (row: Row) => word(state(row)),
+    cell: (row: Row) => <StateMark state={state(row)} look={looks[state(row)]} />,
+  };
 }

@@ -39,7 +39,9 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, finds = true }
   const [order, setOrder] = useState<Order>();
   const [query, setQuery] = useState("");
 
-  const found = (rows ?? []).filter((row) => query === "" || matches([rowKey(row), ...columns.map(({ value }) => value?.(row))], query));
+  const found = (rows ?? []).filter(
+    (row) => query === "" || matches([rowKey(row), ...columns.map(({ value }) => value?.(row))], query),
+  );
   const sortValue = order && columns[order.column]?.value;
   const shown = order && sortValue ? sorted(found, sortValue, order.isDescending, locale()) : found;
   const hasField = finds && (query !== "" || (rows?.length ?? 0) >= FIND_ROWS_MIN);
@@ -48,14 +50,26 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, finds = true }
   return (
     <div class="listing">
       {hasField && (
-        <input class="find" type="search" aria-label={t("findIn", { table: label })} placeholder={t("find")} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
+        <input
+          class="find"
+          type="search"
+          aria-label={t("findIn", { table: label })}
+          placeholder={t("find")}
+          value={query}
+          onInput={(event) => setQuery(event.currentTarget.value)}
+        />
       )}
       <div class="table">
         <table aria-label={label} onKeyDown={moveByArrow}>
           <thead>
             <tr>
               {columns.map((column, index) => (
-                <Heading key={column.title} column={column} order={order?.column === index ? order : undefined} sort={() => setOrder(nextOrder(order, index))} />
+                <Heading
+                  key={column.title}
+                  column={column}
+                  order={order?.column === index ? order : undefined}
+                  sort={() => setOrder(nextOrder(order, index))}
+                />
               ))}
             </tr>
           </thead>
@@ -69,7 +83,9 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, finds = true }
             ))}
             {shown.length === 0 && (
               <tr>
-                <td class={rows === undefined ? "none loading" : "none"} colSpan={columns.length}>{instead}</td>
+                <td class={rows === undefined ? "none loading" : "none"} colSpan={columns.length}>
+                  {instead}
+                </td>
               </tr>
             )}
           </tbody>
@@ -79,19 +95,43 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, finds = true }
   );
 }
 
-function Heading<Row>({ column, order, sort }: { column: Column<Row>; order: Order | undefined; sort: () => void }): JSX.Element {
+function Heading<Row>({
+  column,
+  order,
+  sort,
+}: {
+  column: Column<Row>;
+  order: Order | undefined;
+  sort: () => void;
+}): JSX.Element {
   const { title, hint, value } = column;
-  if (title === undefined) return <th scope="col"><span class="hidden">{t("actions")}</span></th>;
+  if (title === undefined)
+    return (
+      <th scope="col">
+        <span class="hidden">{t("actions")}</span>
+      </th>
+    );
 
   return (
     <th scope="col" title={hint} aria-sort={order && (order.isDescending ? "descending" : "ascending")}>
-      {value === undefined ? title : <button type="button" class="sort" aria-label={t("sortBy", { column: title })} onClick={sort}>{title}</button>}
+      {value === undefined ? (
+        title
+      ) : (
+        <button type="button" class="sort" aria-label={t("sortBy", { column: title })} onClick={sort}>
+          {title}
+        </button>
+      )}
     </th>
   );
 }
 
 function Cell<Row>({ column: { title, value, cell }, row }: { column: Column<Row>; row: Row }): JSX.Element {
-  if (title === undefined) return <td><div class="actions">{cell?.(row)}</div></td>;
+  if (title === undefined)
+    return (
+      <td>
+        <div class="actions">{cell?.(row)}</div>
+      </td>
+    );
   if (cell !== undefined) return <td data-title={title}>{cell(row)}</td>;
 
   const shown = value?.(row) ?? "";
@@ -101,12 +141,17 @@ function Cell<Row>({ column: { title, value, cell }, row }: { column: Column<Row
 /** Arrows up and down move the focus to the same column of the next row. */
 function moveByArrow(event: KeyboardEvent): void {
   if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
-  const cell = event.target instanceof HTMLElement && event.target.matches("a, button") ? event.target.closest<HTMLTableCellElement>("td, th") : null;
+  const cell =
+    event.target instanceof HTMLElement && event.target.matches("a, button")
+      ? event.target.closest<HTMLTableCellElement>("td, th")
+      : null;
   const row = cell?.closest("tr");
   if (!cell || !row) return;
 
   const next = row.closest("table")?.rows[row.rowIndex + (event.key === "ArrowDown" ? 1 : -1)];
-  const control = next?.cells[cell.cellIndex]?.querySelector<HTMLElement>("a, button") ?? next?.querySelector<HTMLElement>("a, button");
+  const control =
+    next?.cells[cell.cellIndex]?.querySelector<HTMLElement>("a, button") ??
+    next?.querySelector<HTMLElement>("a, button");
   if (!control) return;
   event.preventDefault();
   control.focus();

@@ -15,7 +15,10 @@ import { streamPath } from "./model";
 import { type StreamProps, viewerKinds } from "./parts";
 
 /** The choices of the form that ban the stream, each with whether that covers its recorded past. */
-const STREAM_KINDS = new Map([["", false], ["past", true]]);
+const STREAM_KINDS = new Map([
+  ["", false],
+  ["past", true],
+]);
 
 /** A stream, or with `viewer` or `address` some of its viewers. */
 interface Banned {
@@ -35,12 +38,26 @@ interface Ban extends Banned {
 export function Bans({ api, say, stream }: { api: Api; say: Say; stream?: string }): JSX.Element {
   const list = usePager<Ban>(api, say, "/v1/stream-bans", "bans", { stream: stream ?? "" }, "cursor");
   const columns: Column<Ban>[] = [
-    shortColumn(t("stream"), (ban) => ban.stream, (ban) => `#live/${ban.stream}`),
+    shortColumn(
+      t("stream"),
+      (ban) => ban.stream,
+      (ban) => `#live/${ban.stream}`,
+    ),
     shortColumn(t("banned"), bannedText),
     timeColumn(t("since"), ({ createdAt }) => createdAt),
     timeColumn(t("until"), ({ until }) => until),
     proseColumn(t("reason"), ({ reason }) => reason),
-    { cell: (ban) => <Action text={t("lift")} about={bannedText(ban)} work={() => api.ask("DELETE", banPath(ban)).then(list.reload)} say={say} needs="moderator" /> },
+    {
+      cell: (ban) => (
+        <Action
+          text={t("lift")}
+          about={bannedText(ban)}
+          work={() => api.ask("DELETE", banPath(ban)).then(list.reload)}
+          say={say}
+          needs="moderator"
+        />
+      ),
+    },
   ];
 
   return (
@@ -54,12 +71,19 @@ export function Bans({ api, say, stream }: { api: Api; say: Say; stream?: string
 
 function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Promise<void> }): JSX.Element {
   const [isOfPublishers, setOfPublishers] = useState(false);
-  const lengths: [string, string][] = [["1", t("anHour")], ...[1, 7, 90].map((count): [string, string] => [String(24 * count), t("dayCount", { count })])];
+  const lengths: [string, string][] = [
+    ["1", t("anHour")],
+    ...[1, 7, 90].map((count): [string, string] => [String(24 * count), t("dayCount", { count })]),
+  ];
 
   const ban = async (value: (name: string) => string, form: HTMLFormElement) => {
     const coversRecordings = STREAM_KINDS.get(value("kind"));
     const whom = coversRecordings === undefined ? { stream, [value("kind")]: value("viewer") } : { stream };
-    await api.ask("PUT", banPath(whom), { until: Date.now() + Number(value("hours")) * HOUR_MS, reason: value("reason"), coversRecordings });
+    await api.ask("PUT", banPath(whom), {
+      until: Date.now() + Number(value("hours")) * HOUR_MS,
+      reason: value("reason"),
+      coversRecordings,
+    });
     form.reset();
     setOfPublishers(false);
     await banned();
@@ -71,9 +95,15 @@ function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Pro
           {options([...viewerKinds(), ["", t("streamsPublishers")], ["past", t("streamWithPast")]])}
         </select>
       </Field>
-      <Field label={t("labelOrAddress")}><input name="viewer" required disabled={isOfPublishers} autocapitalize="none" /></Field>
-      <Field label={t("forHowLong")}><select name="hours">{options(lengths)}</select></Field>
-      <Field label={t("reason")}><input name="reason" dir="auto" /></Field>
+      <Field label={t("labelOrAddress")}>
+        <input name="viewer" required disabled={isOfPublishers} autocapitalize="none" />
+      </Field>
+      <Field label={t("forHowLong")}>
+        <select name="hours">{options(lengths)}</select>
+      </Field>
+      <Field label={t("reason")}>
+        <input name="reason" dir="auto" />
+      </Field>
     </Form>
   );
 }

@@ -24,7 +24,10 @@ export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null 
 
   const columns: Column<EdgeRow>[] = [
     { title: t("name"), value: ({ name }) => name, cell: indentedName },
-    shortColumn(t("upstream"), ({ upstreamName, upstream, node }) => upstreamName ?? upstream ?? t("upstreamNode", { node: String(node) })),
+    shortColumn(
+      t("upstream"),
+      ({ upstreamName, upstream, node }) => upstreamName ?? upstream ?? t("upstreamNode", { node: String(node) }),
+    ),
     stateColumn(t("state"), ({ draining }) => (draining ? "stopping" : "up")),
     countColumn(t("streams"), ({ streams }) => streams),
     countColumn(t("viewers"), ({ viewers }) => viewers),
@@ -34,8 +37,16 @@ export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null 
 
   return (
     <Detail title={t("edges")}>
-      {list.unreachedNodes.length > 0 && <p class="about">{t("edgesMissing", { nodes: listed(list.unreachedNodes) })}</p>}
-      <Table label={t("edges")} columns={columns} rows={edgeTree(list.edges)} rowKey={({ id }) => id} empty={t("noEdges")} />
+      {list.unreachedNodes.length > 0 && (
+        <p class="about">{t("edgesMissing", { nodes: listed(list.unreachedNodes) })}</p>
+      )}
+      <Table
+        label={t("edges")}
+        columns={columns}
+        rows={edgeTree(list.edges)}
+        rowKey={({ id }) => id}
+        empty={t("noEdges")}
+      />
     </Detail>
   );
 }
@@ -51,5 +62,9 @@ async function loadEdges(api: Api): Promise<EdgeList | undefined> {
 }
 
 function indentedName({ name, depth }: EdgeRow): JSX.Element {
-  return <div class={depth === 0 ? "edge-name" : "edge-name behind"} style={{ "--depth": String(depth) }}><Short text={name} /></div>;
+  return (
+    <div class={depth === 0 ? "edge-name" : "edge-name behind"} style={{ "--depth": String(depth) }}>
+      <Short text={name} />
+    </div>
+  );
 }

@@ -53,17 +53,59 @@ export function Failover({ api, say, stream }: StreamProps): JSX.Element | null 
 
   // By its key, the form is filled anew only when the settings change, so typing is not lost.
   return (
-    <Detail title={t("backupAndSlate")} buttons={status && <Action text={t("turnOff")} question={t("reallyTurnOff")} work={() => change("DELETE")} say={say} needs="admin" />}>
-      <p class="about" role="status">{statusText(status, settings.backup)}</p>
+    <Detail
+      title={t("backupAndSlate")}
+      buttons={
+        status && (
+          <Action
+            text={t("turnOff")}
+            question={t("reallyTurnOff")}
+            work={() => change("DELETE")}
+            say={say}
+            needs="admin"
+          />
+        )
+      }
+    >
+      <p class="about" role="status">
+        {statusText(status, settings.backup)}
+      </p>
       {status !== undefined && status.faults.length > 0 && <p class="alarm">{facts(...status.faults)}</p>}
       <Form key={JSON.stringify(settings)} action={t("save")} work={(value) => change("PUT", entered(value))} say={say}>
-        <Field label={t("backupEncoder")}><select name="backup">{options([["true", t("mayStandBy")], ["false", t("none")]], String(settings.backup))}</select></Field>
+        <Field label={t("backupEncoder")}>
+          <select name="backup">
+            {options(
+              [
+                ["true", t("mayStandBy")],
+                ["false", t("none")],
+              ],
+              String(settings.backup),
+            )}
+          </select>
+        </Field>
         <Field label={t("slateId")}>
-          <input name="slate" list="slate-assets" placeholder={t("none")} autocomplete="off" defaultValue={settings.slate?.asset ?? settings.slate?.file ?? ""} onFocus={() => void suggest().catch(say)} />
+          <input
+            name="slate"
+            list="slate-assets"
+            placeholder={t("none")}
+            autocomplete="off"
+            defaultValue={settings.slate?.asset ?? settings.slate?.file ?? ""}
+            onFocus={() => void suggest().catch(say)}
+          />
         </Field>
         <Field label={t("slateAfter")}>{seconds("after", 1, 30)}</Field>
         <Field label={t("slateAtMost")}>{seconds("maxDuration", 1, 86_400)}</Field>
-        <Field label={t("afterCleanStop")}><select name="onStop">{options([["end", t("endStream")], ["slate", t("showSlate")]], settings.onStop)}</select></Field>
+        <Field label={t("afterCleanStop")}>
+          <select name="onStop">
+            {options(
+              [
+                ["end", t("endStream")],
+                ["slate", t("showSlate")],
+              ],
+              settings.onStop,
+            )}
+          </select>
+        </Field>
         <Field label={t("switchBackAfter")}>{seconds("switchBackAfter", 0, 3_600)}</Field>
       </Form>
       <datalist id="slate-assets">{options(assets.map(({ id, name }) => [id, name]))}</datalist>
@@ -87,5 +129,9 @@ function entered(value: (name: string) => string): Settings {
 function statusText(status: Status | undefined, allowsBackup: boolean): string {
   if (status === undefined) return t("failoverOff");
   const hint = allowsBackup && !status.encoders.includes("backup") && t("backupHint");
-  return facts(t("onAir", { source: word(status.onAir ?? "nothing") }), t("encoders", { names: listed(status.encoders.map(word)) || t("none") }), hint);
+  return facts(
+    t("onAir", { source: word(status.onAir ?? "nothing") }),
+    t("encoders", { names: listed(status.encoders.map(word)) || t("none") }),
+    hint,
+  );
 }

@@ -33,7 +33,9 @@ interface StreamHealth extends Publisher {
 
 /** `shownFaults` are on the page already. */
 export function Health({ api, say, stream, shownFaults }: StreamProps & { shownFaults: string[] }): JSX.Element {
-  const load = async () => ({ health: await find<StreamHealth>(api, `${streamPath(stream)}/health`, UNKNOWN_STATUSES) });
+  const load = async () => ({
+    health: await find<StreamHealth>(api, `${streamPath(stream)}/health`, UNKNOWN_STATUSES),
+  });
   const [found] = usePolled(load, [stream], say);
   const health = found?.health;
   const rows: Publisher[] | undefined = found && (health === undefined ? [] : [health, ...health.encoders]);
@@ -42,7 +44,13 @@ export function Health({ api, say, stream, shownFaults }: StreamProps & { shownF
 
   return (
     <Detail title={t("reception")}>
-      <Table label={t("reception")} columns={columns} rows={rows} rowKey={({ input }) => input ?? ""} empty={t("receptionUnknown")} />
+      <Table
+        label={t("reception")}
+        columns={columns}
+        rows={rows}
+        rowKey={({ input }) => input ?? ""}
+        empty={t("receptionUnknown")}
+      />
       {faults.size > 0 && <p class="alarm">{facts(...faults)}</p>}
       {health && (health.recording || health.targets.length > 0) && <p class="about">{outputsText(health)}</p>}
     </Detail>
@@ -56,7 +64,11 @@ function rateColumns(): Column<Publisher>[] {
     shownColumn(t("videoBitrate"), ({ videoBitrate }) => videoBitrate, kilobits),
     shownColumn(t("audioBitrate"), ({ audioBitrate }) => audioBitrate, kilobits),
     shownColumn(t("frameRate"), ({ frameRate }) => frameRate, short),
-    shownColumn(t("keyFrameInterval"), ({ keyFrameIntervalMs }) => keyFrameIntervalMs, (ms) => amount(ms / 1_000, "second")),
+    shownColumn(
+      t("keyFrameInterval"),
+      ({ keyFrameIntervalMs }) => keyFrameIntervalMs,
+      (ms) => amount(ms / 1_000, "second"),
+    ),
   ];
 }
 

@@ -39,25 +39,60 @@ export function sourceText({ room, pull, session }: LiveStream): string {
 
 /** The kinds of viewers that can be named, each with its query parameter. */
 export function viewerKinds(): [string, string][] {
-  return [["viewer", t("viewerWithLabel")], ["address", t("viewersAtAddress")]];
+  return [
+    ["viewer", t("viewerWithLabel")],
+    ["address", t("viewersAtAddress")],
+  ];
 }
 
 /**
  * A link to watch for those who get its URL, and a button that ends what the cluster publishes itself or disconnects an
  * encoder.
  */
-export function StreamButtons({ api, say, live, stopped }: { api: Api; say: Say; live: LiveStream; stopped: () => Promise<void> }): JSX.Element {
+export function StreamButtons({
+  api,
+  say,
+  live,
+  stopped,
+}: {
+  api: Api;
+  say: Say;
+  live: LiveStream;
+  stopped: () => Promise<void>;
+}): JSX.Element {
   const flv = live.playback?.flv ?? "";
   const origin = URL.canParse(flv) ? new URL("..", flv).href.slice(0, -1) : ownBase();
   const ownPath = ownPublisherPath(live);
   const path = ownPath ?? `${streamPath(live.stream)}/publisher`;
-  const texts = ownPath === undefined ? { text: t("disconnect"), question: t("reallyDisconnect") } : { text: t("end"), question: t("reallyEnd") };
+  const texts =
+    ownPath === undefined
+      ? { text: t("disconnect"), question: t("reallyDisconnect") }
+      : { text: t("end"), question: t("reallyEnd") };
 
   // By its key, a question about one publisher is not answered for the next.
   return (
     <>
-      {flv !== "" && <a class="quiet small" href={watchLink(origin, live.stream, flv)} target="_blank" rel="noopener" aria-description={live.stream}>{t("watch")}</a>}
-      {(ownPath !== undefined || live.live) && <Action key={path} {...texts} about={live.stream} work={() => api.ask("DELETE", path).then(stopped)} say={say} needs={ownPath === undefined ? "moderator" : "admin"} />}
+      {flv !== "" && (
+        <a
+          class="quiet small"
+          href={watchLink(origin, live.stream, flv)}
+          target="_blank"
+          rel="noopener"
+          aria-description={live.stream}
+        >
+          {t("watch")}
+        </a>
+      )}
+      {(ownPath !== undefined || live.live) && (
+        <Action
+          key={path}
+          {...texts}
+          about={live.stream}
+          work={() => api.ask("DELETE", path).then(stopped)}
+          say={say}
+          needs={ownPath === undefined ? "moderator" : "admin"}
+        />
+      )}
     </>
   );
 }

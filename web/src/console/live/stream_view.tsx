@@ -16,7 +16,11 @@ import { Targets } from "./targets";
 import { Viewers } from "./viewers";
 
 export function StreamView({ api, say, path: stream, range }: TabProps): JSX.Element {
-  const [found, reload] = usePolled(async () => ({ live: await find<LiveStream>(api, streamPath(stream)) }), [stream], say);
+  const [found, reload] = usePolled(
+    async () => ({ live: await find<LiveStream>(api, streamPath(stream)) }),
+    [stream],
+    say,
+  );
   const live = found?.live;
   const state = live === undefined ? "not_live" : stateOf(live);
   const faults = facts(live?.pull?.fault, ...(live?.faults ?? []));

@@ -47,15 +47,36 @@ export function Targets({ api, say, stream }: StreamProps): JSX.Element {
     stateColumn(t("state"), ({ state }) => state),
     timeColumn(t("since"), ({ since }) => since),
     proseColumn(t("fault"), ({ fault }) => fault),
-    { cell: ({ id, url }) => <Action text={t("remove")} question={t("reallyRemove")} about={url} work={() => change([], id)} say={say} needs="admin" /> },
+    {
+      cell: ({ id, url }) => (
+        <Action
+          text={t("remove")}
+          question={t("reallyRemove")}
+          about={url}
+          work={() => change([], id)}
+          say={say}
+          needs="admin"
+        />
+      ),
+    },
   ];
 
   return (
     <Detail title={t("forwarding")}>
-      <Table label={t("forwarding")} columns={columns} rows={targets} rowKey={({ id }) => id} empty={t("notForwarded")} />
+      <Table
+        label={t("forwarding")}
+        columns={columns}
+        rows={targets}
+        rowKey={({ id }) => id}
+        empty={t("notForwarded")}
+      />
       <Form action={t("forward")} work={add} say={say} needs="admin">
-        <Field label={t("urlWithKey")}><input name="url" type="url" required placeholder="rtmps://…/KEY" autocomplete="off" dir="auto" /></Field>
-        <Field label={t("name")}><input name="label" maxLength={64} /></Field>
+        <Field label={t("urlWithKey")}>
+          <input name="url" type="url" required placeholder="rtmps://…/KEY" autocomplete="off" dir="auto" />
+        </Field>
+        <Field label={t("name")}>
+          <input name="label" maxLength={64} />
+        </Field>
       </Form>
     </Detail>
   );

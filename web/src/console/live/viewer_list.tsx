@@ -29,7 +29,9 @@ export function ViewerList({ api, say, stream }: StreamProps): JSX.Element {
   const path = `${streamPath(stream)}/viewers`;
   const [unreached, setUnreached] = useState<number[]>([]);
   const read = async (cursor: string) => {
-    const page = await api.get<{ viewers: Viewer[]; next?: string; unreachedNodes: number[] }>(withQuery(path, { cursor, limit: MORE_ROWS }));
+    const page = await api.get<{ viewers: Viewer[]; next?: string; unreachedNodes: number[] }>(
+      withQuery(path, { cursor, limit: MORE_ROWS }),
+    );
     setUnreached(page.unreachedNodes);
     return { rows: page.viewers, next: page.next ?? "" };
   };
@@ -42,12 +44,22 @@ export function ViewerList({ api, say, stream }: StreamProps): JSX.Element {
     { title: t("protocol"), value: ({ protocol }) => protocol.toUpperCase() },
     shortColumn(t("node"), ({ node, edge }) => facts(String(node), edge)),
     timeColumn(t("since"), ({ startedAt }) => startedAt),
-    { cell: ({ id, viewer, address }) => <Action text={t("disconnect")} about={viewer ?? address} work={() => disconnect(id)} say={say} /> },
+    {
+      cell: ({ id, viewer, address }) => (
+        <Action text={t("disconnect")} about={viewer ?? address} work={() => disconnect(id)} say={say} />
+      ),
+    },
   ];
 
   return (
     <>
-      <Table label={t("whoWatches")} columns={columns} rows={list.rows} rowKey={({ id }) => id} empty={t("nobodyWatches")} />
+      <Table
+        label={t("whoWatches")}
+        columns={columns}
+        rows={list.rows}
+        rowKey={({ id }) => id}
+        empty={t("nobodyWatches")}
+      />
       {unreached.length > 0 && <p class="alarm">{t("viewersMissing", { nodes: listed(unreached) })}</p>}
       {list.buttons}
     </>

@@ -18,7 +18,13 @@ import { ViewerList } from "./viewer_list";
 /** The history grows once a minute, and a day of it is large. */
 const HISTORY_EVERY_MS = 10_000;
 
-export function Viewers({ api, say, stream, live, range }: StreamProps & { live: LiveStream | undefined; range: Range }): JSX.Element {
+export function Viewers({
+  api,
+  say,
+  stream,
+  live,
+  range,
+}: StreamProps & { live: LiveStream | undefined; range: Range }): JSX.Element {
   const path = streamPath(stream);
   const load = async () => {
     const edges = bounds(range, Date.now());
@@ -32,11 +38,21 @@ export function Viewers({ api, say, stream, live, range }: StreamProps & { live:
     await api.ask("DELETE", `${path}/viewers?${new URLSearchParams({ [value("kind")]: value("viewer") })}`);
     form.reset();
   };
-  const disconnectAll = <Action text={t("disconnectAll")} question={t("reallyDisconnectAll")} work={() => api.ask("DELETE", `${path}/viewers`)} say={say} needs="moderator" />;
+  const disconnectAll = (
+    <Action
+      text={t("disconnectAll")}
+      question={t("reallyDisconnectAll")}
+      work={() => api.ask("DELETE", `${path}/viewers`)}
+      say={say}
+      needs="moderator"
+    />
+  );
 
   return (
     <Detail title={t("viewers")} buttons={disconnectAll}>
-      <p class="about" role="status">{presentText(live ?? {})}</p>
+      <p class="about" role="status">
+        {presentText(live ?? {})}
+      </p>
       {past && (
         <Chart
           title={t("mostViewers")}
@@ -48,17 +64,27 @@ export function Viewers({ api, say, stream, live, range }: StreamProps & { live:
           format={short}
         />
       )}
-      {hasRole("moderator") && <Drawer title={t("whoWatches")}><ViewerList api={api} say={say} stream={stream} /></Drawer>}
+      {hasRole("moderator") && (
+        <Drawer title={t("whoWatches")}>
+          <ViewerList api={api} say={say} stream={stream} />
+        </Drawer>
+      )}
       <Form action={t("disconnectViewers")} work={disconnect} say={say} needs="moderator">
-        <Field label={t("whom")}><select name="kind">{options(viewerKinds())}</select></Field>
-        <Field label={t("labelOrAddress")}><input name="viewer" required autocapitalize="none" /></Field>
+        <Field label={t("whom")}>
+          <select name="kind">{options(viewerKinds())}</select>
+        </Field>
+        <Field label={t("labelOrAddress")}>
+          <input name="viewer" required autocapitalize="none" />
+        </Field>
       </Form>
     </Detail>
   );
 }
 
 function presentText({ viewers = 0, viewersByProtocol = {}, session }: Partial<LiveStream>): string {
-  const protocols = Object.entries(viewersByProtocol).map(([name, count]) => t("byProtocol", { count, protocol: name.toUpperCase() }));
+  const protocols = Object.entries(viewersByProtocol).map(([name, count]) =>
+    t("byProtocol", { count, protocol: name.toUpperCase() }),
+  );
   const peak = session && t("sessionPeak", { count: Math.max(viewers, session.peakViewers ?? 0) });
   return facts(t("watching", { count: viewers }), ...protocols.sort(), peak);
 }

@@ -26,7 +26,13 @@ export interface AssetProps {
 /** Name, description, tags, category and expiry. It is filled once, so typing is not lost. */
 export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Element | null {
   const [categories] = useCategories(api, say);
-  const [first] = useState({ name: asset.name, description: asset.description, tags: asset.tags.join(", "), category: asset.category ?? "", expiresAt: localTime(asset.expiresAt) });
+  const [first] = useState({
+    name: asset.name,
+    description: asset.description,
+    tags: asset.tags.join(", "),
+    category: asset.category ?? "",
+    expiresAt: localTime(asset.expiresAt),
+  });
   const saved = useRef<Record<string, string>>({ ...first }).current;
   const [isSaved, setSaved] = useState(false);
   if (categories === undefined) return null;
@@ -34,7 +40,11 @@ export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Eleme
   const save = async (value: (name: string) => string) => {
     // Others may have changed the rest.
     const edited = Object.keys(first).filter((name) => value(name) !== saved[name]);
-    await api.ask("PATCH", `/v1/assets/${asset.id}`, Object.fromEntries(edited.map((name) => [name, inRequest(name, value(name))])));
+    await api.ask(
+      "PATCH",
+      `/v1/assets/${asset.id}`,
+      Object.fromEntries(edited.map((name) => [name, inRequest(name, value(name))])),
+    );
     for (const name of edited) saved[name] = value(name);
     await changed();
     setSaved(true);
@@ -42,43 +52,94 @@ export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Eleme
   const edit = { onInput: () => setSaved(false) };
 
   return (
-    <Form action={t("save")} work={save} say={say} isUpright after={<span class="about" role="status">{isSaved && t("saved")}</span>}>
-      <Field label={t("name")}><input name="name" dir="auto" defaultValue={first.name} {...edit} /></Field>
-      <Field label={t("description")}><textarea name="description" rows={3} dir="auto" defaultValue={first.description} {...edit} /></Field>
-      <Field label={t("tagsWithCommas")}><input name="tags" dir="auto" defaultValue={first.tags} {...edit} /></Field>
-      <Field label={t("category")}><select name="category" {...edit}>{categoryOptions(categories, t("none"), first.category)}</select></Field>
-      <Field label={t("deletedAt")}><input name="expiresAt" type="datetime-local" defaultValue={first.expiresAt} {...edit} /></Field>
+    <Form
+      action={t("save")}
+      work={save}
+      say={say}
+      isUpright
+      after={
+        <span class="about" role="status">
+          {isSaved && t("saved")}
+        </span>
+      }
+    >
+      <Field label={t("name")}>
+        <input name="name" dir="auto" defaultValue={first.name} {...edit} />
+      </Field>
+      <Field label={t("description")}>
+        <textarea name="description" rows={3} dir="auto" defaultValue={first.description} {...edit} />
+      </Field>
+      <Field label={t("tagsWithCommas")}>
+        <input name="tags" dir="auto" defaultValue={first.tags} {...edit} />
+      </Field>
+      <Field label={t("category")}>
+        <select name="category" {...edit}>
+          {categoryOptions(categories, t("none"), first.category)}
+        </select>
+      </Field>
+      <Field label={t("deletedAt")}>
+        <input name="expiresAt" type="datetime-local" defaultValue={first.expiresAt} {...edit} />
+      </Field>
     </Form>
   );
 }
 
 export function EmbedForm({ api, say, asset }: AssetProps): JSX.Element {
   const [made, setMade] = useState<{ code: string; note: string }>();
-  const lifetimes: [string, string][] = [["3600", t("anHour")], ...[1, 30, 365].map((count): [string, string] => [String(count * DAY_S), t("dayCount", { count })])];
+  const lifetimes: [string, string][] = [
+    ["3600", t("anHour")],
+    ...[1, 30, 365].map((count): [string, string] => [String(count * DAY_S), t("dayCount", { count })]),
+  ];
 
   const make = async (value: (name: string) => string) => {
     const { embed, expiresAt } = await api.get<PlaybackUrls>(`/v1/assets/${asset.id}/play?seconds=${value("seconds")}`);
-    const attrs = { src: new URL(embed, location.href).href, width: "640", height: "360", title: "Video", allow: "autoplay; encrypted-media; fullscreen; picture-in-picture" };
+    const attrs = {
+      src: new URL(embed, location.href).href,
+      width: "640",
+      height: "360",
+      title: "Video",
+      allow: "autoplay; encrypted-media; fullscreen; picture-in-picture",
+    };
     const code = h("iframe", { attrs }).outerHTML;
     setMade({ code, note: t((await copy(code)) ? "copiedPlaysUntil" : "playsUntil", { time: when(expiresAt) }) });
   };
   return (
     <div>
-      <Form action={t("copyEmbedCode")} work={make} say={say} after={<span class="about" role="status">{made?.note}</span>}>
-        <Field label={t("embedFor")}><select name="seconds">{options(lifetimes, String(DAY_S))}</select></Field>
+      <Form
+        action={t("copyEmbedCode")}
+        work={make}
+        say={say}
+        after={
+          <span class="about" role="status">
+            {made?.note}
+          </span>
+        }
+      >
+        <Field label={t("embedFor")}>
+          <select name="seconds">{options(lifetimes, String(DAY_S))}</select>
+        </Field>
       </Form>
-      {made && <code class="command" dir="ltr">{made.code}</code>}
+      {made && (
+        <code class="command" dir="ltr">
+          {made.code}
+        </code>
+      )}
     </div>
   );
 }
 
 export function TaskForm({ api, say, asset, changed }: AssetProps): JSX.Element {
   const [tasks = []] = usePolled(() => choices(api), [], say, Infinity);
-  const start = (value: (name: string) => string) => api.ask("POST", "/v1/tasks", { ...JSON.parse(value("task")), input: { asset: asset.id } }).then(changed);
+  const start = (value: (name: string) => string) =>
+    api.ask("POST", "/v1/tasks", { ...JSON.parse(value("task")), input: { asset: asset.id } }).then(changed);
 
   return (
     <Form action={t("startTask")} work={start} say={say} needs="admin">
-      <Field label={t("task")}><select name="task" required>{options(tasks)}</select></Field>
+      <Field label={t("task")}>
+        <select name="task" required>
+          {options(tasks)}
+        </select>
+      </Field>
     </Form>
   );
 }
@@ -93,11 +154,22 @@ export function FileForms({ api, say, asset, changed }: AssetProps): JSX.Element
   return (
     <>
       <Form action={t("setCover")} work={(_, form) => put("cover", form)} say={say} needs="admin">
-        <Field label={t("cover")}><input name="file" type="file" accept="image/*" required /></Field>
+        <Field label={t("cover")}>
+          <input name="file" type="file" accept="image/*" required />
+        </Field>
       </Form>
-      <Form action={t("addSubtitles")} work={(value, form) => put(`subtitles/${encodeURIComponent(value("language"))}`, form)} say={say} needs="admin">
-        <Field label={t("subtitleFormats")}><input name="file" type="file" accept=".vtt,.srt,.ass,.ssa,.ttml,.dfxp,.xml" required /></Field>
-        <Field label={t("language")}><input name="language" defaultValue="en" required autocapitalize="none" /></Field>
+      <Form
+        action={t("addSubtitles")}
+        work={(value, form) => put(`subtitles/${encodeURIComponent(value("language"))}`, form)}
+        say={say}
+        needs="admin"
+      >
+        <Field label={t("subtitleFormats")}>
+          <input name="file" type="file" accept=".vtt,.srt,.ass,.ssa,.ttml,.dfxp,.xml" required />
+        </Field>
+        <Field label={t("language")}>
+          <input name="language" defaultValue="en" required autocapitalize="none" />
+        </Field>
       </Form>
     </>
   );

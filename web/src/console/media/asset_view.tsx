@@ -42,12 +42,17 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
   const path = `/v1/assets/${encodeURIComponent(id)}`;
   const lastLinks = useRef<Links | undefined>(undefined);
   const load = async () => {
-    const [asset, { files }] = await Promise.all([api.get<Asset>(path), api.get<{ files: AssetFile[] }>(`${path}/files`)]);
+    const [asset, { files }] = await Promise.all([
+      api.get<Asset>(path),
+      api.get<{ files: AssetFile[] }>(`${path}/files`),
+    ]);
     const { tasks } = await api.get<{ tasks: Task[] }>(`/v1/tasks?asset=${asset.id}`);
     const isPreview = hasRole("moderator") && (isWithheld(asset) || files.some(({ role }) => role === "evidence"));
     const mayPlay = !isWithheld(asset) && (asset.source !== "call" || hasRole("admin"));
     const plays = asset.state === "ready" && (isPreview || mayPlay);
-    lastLinks.current = plays ? await sign(api, `${path}${isPreview ? "/review" : ""}/play`, files, lastLinks.current) : undefined;
+    lastLinks.current = plays
+      ? await sign(api, `${path}${isPreview ? "/review" : ""}/play`, files, lastLinks.current)
+      : undefined;
     return { asset, files, tasks, links: lastLinks.current };
   };
   const [known, changed] = usePolled(load, [id], say);
@@ -58,29 +63,52 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
   const { asset, files, tasks, links } = known;
   const shared = { api, say, asset, changed };
   const report = tasks.flatMap(({ steps }) => steps).find((step) => step.report)?.report;
-  const seek = (currentTime: number) => Object.assign(stage.current?.querySelector<StoaPlayer>("stoa-player") ?? {}, { currentTime });
+  const seek = (currentTime: number) =>
+    Object.assign(stage.current?.querySelector<StoaPlayer>("stoa-player") ?? {}, { currentTime });
   return (
     <div class="stack">
       {back}
       <header class="detail-head">
         <h2 dir="auto">{asset.name || id}</h2>
-        <Action text={t("delete")} question={t("reallyDelete")} work={() => api.ask("DELETE", path).then(() => location.assign("#library"))} say={say} needs="admin" />
+        <Action
+          text={t("delete")}
+          question={t("reallyDelete")}
+          work={() => api.ask("DELETE", path).then(() => location.assign("#library"))}
+          say={say}
+          needs="admin"
+        />
       </header>
-      <p class="about">{facts(id, word(asset.state), asset.source, content(asset.info), bytes(asset.bytes), when(asset.createdAt))}</p>
-      {asset.fault && <p class="alarm">{asset.fault.kind}: {asset.fault.message}</p>}
+      <p class="about">
+        {facts(id, word(asset.state), asset.source, content(asset.info), bytes(asset.bytes), when(asset.createdAt))}
+      </p>
+      {asset.fault && (
+        <p class="alarm">
+          {asset.fault.kind}: {asset.fault.message}
+        </p>
+      )}
       <div class="columns">
         {links && <Player key={links.played} stage={stage} asset={id} token={links.token} />}
-        <div><DetailsForm {...shared} /></div>
+        <div>
+          <DetailsForm {...shared} />
+        </div>
       </div>
       {links && !isWithheld(asset) && hasRole("admin") && <EmbedForm {...shared} />}
       {links && <TaskForm {...shared} />}
       {report && <ReportView report={report} duration={asset.info?.duration ?? 0} seek={seek} />}
       <ReviewView {...shared} files={files} urls={links?.urls} seek={seek} />
-      <Drawer title={t("plays")}><Statistics api={api} say={say} asset={id} /></Drawer>
+      <Drawer title={t("plays")}>
+        <Statistics api={api} say={say} asset={id} />
+      </Drawer>
       <h2>{t("tasks")}</h2>
       <TaskTable api={api} say={say} tasks={tasks} changed={changed} />
       <h2>{t("files")}</h2>
-      <Table label={t("files")} columns={fileColumns(shared, links?.urls)} rows={files} rowKey={(file) => file.id} empty={t("noFiles")} />
+      <Table
+        label={t("files")}
+        columns={fileColumns(shared, links?.urls)}
+        rows={files}
+        rowKey={(file) => file.id}
+        empty={t("noFiles")}
+      />
       <FileForms {...shared} />
     </div>
   );
@@ -100,7 +128,15 @@ async function sign(api: Api, route: string, all: AssetFile[], before: Links | u
   return { route, urls, files, played, token: urls.token, tokenExpiresAt: urls.expiresAt };
 }
 
-function Player({ stage, asset, token }: { stage: RefObject<HTMLDivElement | null>; asset: string; token: string }): JSX.Element {
+function Player({
+  stage,
+  asset,
+  token,
+}: {
+  stage: RefObject<HTMLDivElement | null>;
+  asset: string;
+  token: string;
+}): JSX.Element {
   useLayoutEffect(() => {
     const player = document.createElement("stoa-player");
     player.setAttribute("asset", asset);
@@ -111,16 +147,30 @@ function Player({ stage, asset, token }: { stage: RefObject<HTMLDivElement | nul
 }
 
 function fileColumns({ api, say, asset, changed }: AssetProps, urls: PlaybackUrls | undefined): Column<AssetFile>[] {
-  const change = (method: string, path: string, body?: object) => () => api.ask(method, `/v1/assets/${asset.id}${path}`, body).then(changed);
+  const change = (method: string, path: string, body?: object) => () =>
+    api.ask(method, `/v1/assets/${asset.id}${path}`, body).then(changed);
   const buttons = ({ id, name, role, mediaType }: AssetFile) => (
     <>
-      {mediaType.startsWith("image/") && id !== asset.cover && role !== "sprite" && role !== "evidence" && <Action text={t("useAsCover")} about={name} work={change("PATCH", "", { cover: id })} say={say} needs="admin" />}
-      <Action text={t("delete")} question={t("reallyDelete")} about={name} work={change("DELETE", `/files/${id}`)} say={say} needs="admin" />
+      {mediaType.startsWith("image/") && id !== asset.cover && role !== "sprite" && role !== "evidence" && (
+        <Action text={t("useAsCover")} about={name} work={change("PATCH", "", { cover: id })} say={say} needs="admin" />
+      )}
+      <Action
+        text={t("delete")}
+        question={t("reallyDelete")}
+        about={name}
+        work={change("DELETE", `/files/${id}`)}
+        say={say}
+        needs="admin"
+      />
     </>
   );
 
   return [
-    { title: t("name"), value: ({ name }) => name, cell: ({ id, name }) => <Short text={name} href={urls?.files[id]} isExternal /> },
+    {
+      title: t("name"),
+      value: ({ name }) => name,
+      cell: ({ id, name }) => <Short text={name} href={urls?.files[id]} isExternal />,
+    },
     { title: t("role"), value: ({ id, role }) => (id === asset.cover ? "cover" : role) },
     shownColumn(t("size"), (file) => file.bytes, bytes),
     { title: t("content"), value: ({ info }) => content(info) },
@@ -131,5 +181,7 @@ function fileColumns({ api, say, asset, changed }: AssetProps, urls: PlaybackUrl
 function content(info: MediaInfo | undefined): string {
   if (info === undefined) return "";
   const video = info.video.map(({ codec, width, height }) => `${codec} ${width}×${height}`);
-  return [info.duration > 0 ? clock(info.duration) : "", ...video, ...info.audio.map(({ codec }) => codec)].filter(Boolean).join(", ");
+  return [info.duration > 0 ? clock(info.duration) : "", ...video, ...info.audio.map(({ codec }) => codec)]
+    .filter(Boolean)
+    .join(", ");
 }

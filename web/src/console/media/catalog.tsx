@@ -28,10 +28,16 @@ export async function choices(api: Api): Promise<Choice[]> {
 async function readChoices(api: Api): Promise<Choice[]> {
   const ofKind = async (kind: string): Promise<[object, string][]> => [
     [{ steps: [{ kind }] }, t("withDefaults", { kind })],
-    ...(await templates(api, kind)).map(({ number, name }): [object, string] => [{ steps: [{ kind, template: number }] }, `${kind} ${number}: ${name}`]),
+    ...(await templates(api, kind)).map(({ number, name }): [object, string] => [
+      { steps: [{ kind, template: number }] },
+      `${kind} ${number}: ${name}`,
+    ]),
   ];
   const [steps, all] = await Promise.all([Promise.all(STEP_KINDS.map(ofKind)), orchestrations(api)]);
-  const whole = all.map(({ number, name }): [object, string] => [{ orchestration: number }, t("orchestrationNamed", { number: String(number), name })]);
+  const whole = all.map(({ number, name }): [object, string] => [
+    { orchestration: number },
+    t("orchestrationNamed", { number: String(number), name }),
+  ]);
   return [...steps.flat(), ...whole].map(([request, text]) => [JSON.stringify(request), text]);
 }
 
@@ -39,7 +45,11 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
   const [kind, setKind] = useState("transcode");
   const load = async () => {
     knownChoices.delete(api);
-    const [own, all, { assets }] = await Promise.all([templates(api, kind), orchestrations(api), api.get<{ assets: Asset[] }>("/v1/assets?state=ready")]);
+    const [own, all, { assets }] = await Promise.all([
+      templates(api, kind),
+      orchestrations(api),
+      api.get<{ assets: Asset[] }>("/v1/assets?state=ready"),
+    ]);
     return { templates: own, orchestrations: all, assets };
   };
   const [known, reload] = usePolled(load, [kind], say, Infinity);
@@ -49,8 +59,23 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
   }, [known]);
 
   const change = (method: string, path: string, body?: object) => api.ask(method, path, body).then(reload);
-  const tryButton = (request: object) => <Action text={t("try")} work={() => attempt(api, request, input.current?.value.trim() ?? "")} say={say} needs="admin" />;
-  const deleteButton = (path: string) => <Action text={t("delete")} question={t("reallyDelete")} work={() => change("DELETE", path)} say={say} needs="admin" />;
+  const tryButton = (request: object) => (
+    <Action
+      text={t("try")}
+      work={() => attempt(api, request, input.current?.value.trim() ?? "")}
+      say={say}
+      needs="admin"
+    />
+  );
+  const deleteButton = (path: string) => (
+    <Action
+      text={t("delete")}
+      question={t("reallyDelete")}
+      work={() => change("DELETE", path)}
+      say={say}
+      needs="admin"
+    />
+  );
   const templateButtons = ({ number, preset }: Template) => (
     <>
       {STEP_KINDS.includes(kind) && tryButton({ steps: [{ kind, template: number }] })}
@@ -60,7 +85,14 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
   const orchestrationButtons = ({ number, preset, trigger, disabled }: Orchestration) => (
     <>
       {tryButton({ orchestration: number })}
-      {trigger && <Action text={t(disabled ? "turnOn" : "turnOff")} work={() => change("PATCH", `/v1/orchestrations/${number}`, { disabled: !disabled })} say={say} needs="admin" />}
+      {trigger && (
+        <Action
+          text={t(disabled ? "turnOn" : "turnOff")}
+          work={() => change("PATCH", `/v1/orchestrations/${number}`, { disabled: !disabled })}
+          say={say}
+          needs="admin"
+        />
+      )}
       {!preset && deleteButton(`/v1/orchestrations/${number}`)}
     </>
   );
@@ -69,37 +101,92 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
   return (
     <>
       <div class="row-form">
-        <Field label={t("tryOn")}><input ref={input} list="recent-assets" placeholder="AS_… / https://…" spellcheck={false} autocapitalize="none" dir="auto" /></Field>
+        <Field label={t("tryOn")}>
+          <input
+            ref={input}
+            list="recent-assets"
+            placeholder="AS_… / https://…"
+            spellcheck={false}
+            autocapitalize="none"
+            dir="auto"
+          />
+        </Field>
         <datalist id="recent-assets">{options((known?.assets ?? []).map(({ id, name }) => [id, name]))}</datalist>
-        <Field label={t("kindOfTemplates")}><select onChange={(event) => setKind(event.currentTarget.value)}>{options(KINDS.map((name) => [name, name]))}</select></Field>
+        <Field label={t("kindOfTemplates")}>
+          <select onChange={(event) => setKind(event.currentTarget.value)}>
+            {options(KINDS.map((name) => [name, name]))}
+          </select>
+        </Field>
       </div>
-      <Table<Template> label={t("templates")} columns={[...templateColumns(), { cell: templateButtons }]} rows={known?.templates} rowKey={keyOf} empty={t("noTemplates")} />
-      <Creation action={t("createTemplate")} example='{"video": {"height": 720}}' create={(name, parameters) => change("POST", `/v1/templates/${kind}`, { name, parameters })} say={say} />
-      <Table<Orchestration> label={t("orchestrations")} columns={[...orchestrationColumns(), { cell: orchestrationButtons }]} rows={known?.orchestrations} rowKey={keyOf} empty={t("noOrchestrations")} />
-      <Creation action={t("createOrchestration")} example='{"steps": [{"kind": "adaptive"}], "trigger": {}}' create={(name, rest) => change("POST", "/v1/orchestrations", { ...rest, name })} say={say} />
+      <Table<Template>
+        label={t("templates")}
+        columns={[...templateColumns(), { cell: templateButtons }]}
+        rows={known?.templates}
+        rowKey={keyOf}
+        empty={t("noTemplates")}
+      />
+      <Creation
+        action={t("createTemplate")}
+        example='{"video": {"height": 720}}'
+        create={(name, parameters) => change("POST", `/v1/templates/${kind}`, { name, parameters })}
+        say={say}
+      />
+      <Table<Orchestration>
+        label={t("orchestrations")}
+        columns={[...orchestrationColumns(), { cell: orchestrationButtons }]}
+        rows={known?.orchestrations}
+        rowKey={keyOf}
+        empty={t("noOrchestrations")}
+      />
+      <Creation
+        action={t("createOrchestration")}
+        example='{"steps": [{"kind": "adaptive"}], "trigger": {}}'
+        create={(name, rest) => change("POST", "/v1/orchestrations", { ...rest, name })}
+        say={say}
+      />
     </>
   );
 }
 
-function Creation({ action, example, create, say }: { action: string; example: string; create: (name: string, json: object) => Promise<void>; say: Say }): JSX.Element {
+function Creation({
+  action,
+  example,
+  create,
+  say,
+}: {
+  action: string;
+  example: string;
+  create: (name: string, json: object) => Promise<void>;
+  say: Say;
+}): JSX.Element {
   const work = async (value: (name: string) => string, form: HTMLFormElement) => {
     await create(value("name"), readJson(value("json")));
     form.reset();
   };
   return (
     <Form action={action} work={work} say={say} needs="admin">
-      <Field label={t("name")}><input name="name" required /></Field>
-      <Field label="JSON"><input name="json" required placeholder={example} spellcheck={false} dir="auto" /></Field>
+      <Field label={t("name")}>
+        <input name="name" required />
+      </Field>
+      <Field label="JSON">
+        <input name="json" required placeholder={example} spellcheck={false} dir="auto" />
+      </Field>
     </Form>
   );
 }
 
 function namedColumns(): Column<Template | Orchestration>[] {
-  return [{ title: t("number"), value: ({ number }) => String(number) }, { title: t("name"), value: ({ name }) => name }];
+  return [
+    { title: t("number"), value: ({ number }) => String(number) },
+    { title: t("name"), value: ({ name }) => name },
+  ];
 }
 
 function templateColumns(): Column<Template>[] {
-  return [...namedColumns(), proseColumn(t("parameters"), ({ parameters }) => JSON.stringify(parameters, null, 1).replace(/\n */g, " "))];
+  return [
+    ...namedColumns(),
+    proseColumn(t("parameters"), ({ parameters }) => JSON.stringify(parameters, null, 1).replace(/\n */g, " ")),
+  ];
 }
 
 function orchestrationColumns(): Column<Orchestration>[] {
@@ -107,13 +194,20 @@ function orchestrationColumns(): Column<Orchestration>[] {
     const name = trigger && (trigger.object ? placeName(trigger.object) : t("newAssets"));
     return name !== undefined && disabled ? t("triggerOff", { name }) : name;
   };
-  return [...namedColumns(), { title: t("steps"), value: ({ steps }) => steps.map(({ kind }) => kind).join(", ") }, { title: t("trigger"), value: starts }];
+  return [
+    ...namedColumns(),
+    { title: t("steps"), value: ({ steps }) => steps.map(({ kind }) => kind).join(", ") },
+    { title: t("trigger"), value: starts },
+  ];
 }
 
 /** Starts a task on an asset or a URL, and shows it. */
 async function attempt(api: Api, request: object, input: string): Promise<void> {
   if (input === "") throw new Refusal(400, undefined, t("nothingToTry"), t("nothingToTryAdvice"));
-  const { id } = await api.ask<Task>("POST", "/v1/tasks", { ...request, input: input.includes("://") ? { url: input } : { asset: input } });
+  const { id } = await api.ask<Task>("POST", "/v1/tasks", {
+    ...request,
+    input: input.includes("://") ? { url: input } : { asset: input },
+  });
   location.hash = `#tasks/${id}`;
 }
 

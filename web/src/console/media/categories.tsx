@@ -10,15 +10,31 @@ import type { Category } from "./model";
 
 /** All categories, read once. */
 export function useCategories(api: Api, say: Say): Polled<Category[]> {
-  return usePolled(async () => (await api.get<{ categories: Category[] }>("/v1/categories")).categories, [], say, Infinity);
+  return usePolled(
+    async () => (await api.get<{ categories: Category[] }>("/v1/categories")).categories,
+    [],
+    say,
+    Infinity,
+  );
 }
 
 /** `none`: the text of the empty choice; `first`: the id of the one that is chosen at first. */
 export function categoryOptions(categories: Category[] | undefined, none: string, first?: string): JSX.Element[] {
-  return options([["", none], ...(categories ?? []).map(({ id, path }): [string, string] => [id, path.join(" / ")])], first);
+  return options(
+    [["", none], ...(categories ?? []).map(({ id, path }): [string, string] => [id, path.join(" / ")])],
+    first,
+  );
 }
 
-export function Categories({ api, say, polled: [categories, reload] }: { api: Api; say: Say; polled: Polled<Category[]> }): JSX.Element {
+export function Categories({
+  api,
+  say,
+  polled: [categories, reload],
+}: {
+  api: Api;
+  say: Say;
+  polled: Polled<Category[]>;
+}): JSX.Element {
   const create = async (value: (name: string) => string, form: HTMLFormElement) => {
     await api.ask("POST", "/v1/categories", { name: value("name"), parent: value("parent") });
     form.reset();
@@ -28,15 +44,36 @@ export function Categories({ api, say, polled: [categories, reload] }: { api: Ap
     { title: t("category"), value: ({ path }) => path.join(" / ") },
     { title: t("assets"), value: ({ assets }) => assets },
     { title: t("id"), value: ({ id }) => id },
-    { cell: ({ id, path }) => <Action text={t("delete")} question={t("reallyDelete")} about={path.join(" / ")} work={() => api.ask("DELETE", `/v1/categories/${id}`).then(reload)} say={say} needs="admin" /> },
+    {
+      cell: ({ id, path }) => (
+        <Action
+          text={t("delete")}
+          question={t("reallyDelete")}
+          about={path.join(" / ")}
+          work={() => api.ask("DELETE", `/v1/categories/${id}`).then(reload)}
+          say={say}
+          needs="admin"
+        />
+      ),
+    },
   ];
 
   return (
     <>
-      <Table label={t("categories")} columns={columns} rows={categories} rowKey={({ id }) => id} empty={t("noCategories")} />
+      <Table
+        label={t("categories")}
+        columns={columns}
+        rows={categories}
+        rowKey={({ id }) => id}
+        empty={t("noCategories")}
+      />
       <Form action={t("createCategory")} work={create} say={say} needs="admin">
-        <Field label={t("name")}><input name="name" required /></Field>
-        <Field label={t("below")}><select name="parent">{categoryOptions(categories, t("theTop"))}</select></Field>
+        <Field label={t("name")}>
+          <input name="name" required />
+        </Field>
+        <Field label={t("below")}>
+          <select name="parent">{categoryOptions(categories, t("theTop"))}</select>
+        </Field>
       </Form>
     </>
   );

@@ -12,7 +12,12 @@ import type { Fault, Place } from "./model";
 export function progressColumn<Row extends { state: string; progress?: number }>(): Column<Row> {
   const cell = ({ state, progress }: Row) => {
     const isCounted = progress !== undefined && ["running", "uploading"].includes(state);
-    return <Mark look={lookOf(state)}>{word(state)}{isCounted && ` ${t("percent", { value: Math.floor(100 * progress) })}`}</Mark>;
+    return (
+      <Mark look={lookOf(state)}>
+        {word(state)}
+        {isCounted && ` ${t("percent", { value: Math.floor(100 * progress) })}`}
+      </Mark>
+    );
   };
   return { title: t("state"), value: ({ state }) => word(state), cell };
 }

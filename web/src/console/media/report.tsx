@@ -23,7 +23,18 @@ export function ReportView({ report: { score, findings, findingsOmitted }, durat
     const { name, severity, start, end = whole } = finding;
     const title = `${name}, ${word(severity)}, ${span(finding)}`;
     const style = { left: `min(${(100 * start) / whole}%, 100% - 8px)`, width: `${(100 * (end - start)) / whole}%` };
-    return <button key={start} type="button" class={severity} title={title} aria-label={title} disabled={seek === undefined} style={style} onClick={() => seek?.(start)} />;
+    return (
+      <button
+        key={start}
+        type="button"
+        class={severity}
+        title={title}
+        aria-label={title}
+        disabled={seek === undefined}
+        style={style}
+        onClick={() => seek?.(start)}
+      />
+    );
   };
   const lane = (name: string) => (
     <Fragment key={name}>
@@ -51,7 +62,13 @@ export function ReportView({ report: { score, findings, findingsOmitted }, durat
           </div>
         </div>
       )}
-      <Table label={t("findings")} columns={columns} rows={numbered(findings)} rowKey={({ place }) => place} empty={t("noFindings")} />
+      <Table
+        label={t("findings")}
+        columns={columns}
+        rows={numbered(findings)}
+        rowKey={({ place }) => place}
+        empty={t("noFindings")}
+      />
       {findingsOmitted > 0 && <p class="about">{t("findingsOmitted", { count: findingsOmitted })}</p>}
     </div>
   );

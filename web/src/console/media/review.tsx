@@ -26,12 +26,19 @@ export function isWithheld({ review }: Asset): boolean {
 }
 
 export function reviewColumn(): Column<Asset> {
-  return { title: t("review"), value: ({ review }) => review && t(review.state), cell: ({ review }) => review && <ReviewMark state={review.state} /> };
+  return {
+    title: t("review"),
+    value: ({ review }) => review && t(review.state),
+    cell: ({ review }) => review && <ReviewMark state={review.state} />,
+  };
 }
 
 /** The field of the library's search; `all` is the text of no condition. */
 export function ReviewFilter({ all, chosen }: { all: string; chosen: string | undefined }): JSX.Element {
-  const states = (["held", "marked", "blocked", "passed", "none"] as const).map((state): [string, string] => [state, t(state)]);
+  const states = (["held", "marked", "blocked", "passed", "none"] as const).map((state): [string, string] => [
+    state,
+    t(state),
+  ]);
   return (
     <Field label={t("review")}>
       <select name="review" onChange={submitOnChange}>
@@ -45,8 +52,11 @@ export function ReviewView(props: ReviewProps): JSX.Element {
   const { api, say, asset, changed } = props;
   const { state, classifier, decision } = asset.review ?? {};
   const path = `/v1/assets/${asset.id}/review`;
-  const decide = (value: (name: string) => string) => api.ask("PUT", path, { verdict: value("verdict"), note: value("note") }).then(changed);
-  const withdraw = decision && <Action text={t("withdraw")} work={() => api.ask("DELETE", path).then(changed)} say={say} needs="moderator" />;
+  const decide = (value: (name: string) => string) =>
+    api.ask("PUT", path, { verdict: value("verdict"), note: value("note") }).then(changed);
+  const withdraw = decision && (
+    <Action text={t("withdraw")} work={() => api.ask("DELETE", path).then(changed)} say={say} needs="moderator" />
+  );
   const verdicts = Object.entries(STATE_OF).map(([verdict, state]): [string, string] => [verdict, t(state)]);
 
   return (
@@ -55,11 +65,28 @@ export function ReviewView(props: ReviewProps): JSX.Element {
       <p role="status">
         {state ? <ReviewMark state={state} /> : t("none")} {isWithheld(asset) && t("withheld")}
       </p>
-      {decision && <p class="about">{t("decided", { verdict: t(STATE_OF[decision.verdict]), time: when(decision.at) })}</p>}
+      {decision && (
+        <p class="about">{t("decided", { verdict: t(STATE_OF[decision.verdict]), time: when(decision.at) })}</p>
+      )}
       {decision?.note && <Prose text={decision.note} />}
-      {classifier && <p class="about">{t("classified", { verdict: t(STATE_OF[classifier.verdict]), offending: classifier.offending, snapshots: classifier.snapshots })}</p>}
+      {classifier && (
+        <p class="about">
+          {t("classified", {
+            verdict: t(STATE_OF[classifier.verdict]),
+            offending: classifier.offending,
+            snapshots: classifier.snapshots,
+          })}
+        </p>
+      )}
       {classifier && classifier.findings.length > 0 && (
-        <Table label={t("findings")} columns={findingColumns(props)} rows={classifier.findings} rowKey={({ at }) => String(at)} empty="" finds={false} />
+        <Table
+          label={t("findings")}
+          columns={findingColumns(props)}
+          rows={classifier.findings}
+          rowKey={({ at }) => String(at)}
+          empty=""
+          finds={false}
+        />
       )}
       <Form action={t("decide")} work={decide} say={say} needs="moderator" after={withdraw}>
         <Field label={t("verdict")}>
@@ -82,7 +109,9 @@ function findingColumns({ asset, files, urls, say, seek }: ReviewProps): Column<
   // Evidence is a link and no picture: whoever opens an asset may not want to see it.
   const link = ({ evidence }: ReviewFinding) => {
     const task = asset.review?.classifier?.task;
-    const file = files.find((file) => file.role === "evidence" && file.name === evidence && (task === undefined || file.task === task));
+    const file = files.find(
+      (file) => file.role === "evidence" && file.name === evidence && (task === undefined || file.task === task),
+    );
     const url = file && urls?.files[file.id];
     return (
       url && (
@@ -94,10 +123,18 @@ function findingColumns({ asset, files, urls, say, seek }: ReviewProps): Column<
   };
 
   return [
-    { title: t("time"), value: ({ at }) => at, cell: (finding) => <Action text={span(finding)} work={() => seek(finding.at)} say={say} /> },
+    {
+      title: t("time"),
+      value: ({ at }) => at,
+      cell: (finding) => <Action text={span(finding)} work={() => seek(finding.at)} say={say} />,
+    },
     { title: t("label"), value: ({ label }) => label },
     { title: t("score"), value: ({ score }) => score.toFixed(2) },
-    { title: t("verdict"), value: ({ verdict }) => t(STATE_OF[verdict]), cell: ({ verdict }) => <ReviewMark state={STATE_OF[verdict]} /> },
+    {
+      title: t("verdict"),
+      value: ({ verdict }) => t(STATE_OF[verdict]),
+      cell: ({ verdict }) => <ReviewMark state={STATE_OF[verdict]} />,
+    },
     { title: t("evidence"), value: ({ evidence }) => evidence, cell: link },
   ];
 }

@@ -34,24 +34,57 @@ type Day = PlayStatistics["days"][number];
 export function Statistics({ api, say, asset = "" }: { api: Api; say: Say; asset?: string }): JSX.Element {
   const [count, setCount] = useState(30);
   const from = new Date(Date.now() - (count - 1) * DAY_MS).toISOString().slice(0, 10);
-  const [all] = usePolled(() => api.get<PlayStatistics>(withQuery("/v1/library/statistics", { from, asset })), [from, asset], say, Infinity);
-  const periods = [30, 7, 1, 365].map((days): [string, string] => [String(days), days === 1 ? t("today") : t("dayCount", { count: days })]);
+  const [all] = usePolled(
+    () => api.get<PlayStatistics>(withQuery("/v1/library/statistics", { from, asset })),
+    [from, asset],
+    say,
+    Infinity,
+  );
+  const periods = [30, 7, 1, 365].map((days): [string, string] => [
+    String(days),
+    days === 1 ? t("today") : t("dayCount", { count: days }),
+  ]);
 
-  const nameOf = (played: Played) => (played.name === undefined ? t("deletedAsset", { id: played.asset }) : played.name || played.asset);
-  const assetColumn = shortColumn(t("mostPlayed"), nameOf, (played) => (played.name === undefined ? undefined : `#library/${played.asset}`));
+  const nameOf = (played: Played) =>
+    played.name === undefined ? t("deletedAsset", { id: played.asset }) : played.name || played.asset;
+  const assetColumn = shortColumn(t("mostPlayed"), nameOf, (played) =>
+    played.name === undefined ? undefined : `#library/${played.asset}`,
+  );
   const days = all?.days.filter((sums) => sums.plays + sums.bytes > 0).reverse();
   return (
     <>
       <div class="row-form">
-        <Field label={t("period")}><select onChange={(event) => setCount(Number(event.currentTarget.value))}>{options(periods)}</select></Field>
+        <Field label={t("period")}>
+          <select onChange={(event) => setCount(Number(event.currentTarget.value))}>{options(periods)}</select>
+        </Field>
       </div>
-      <p class="about">{all && facts(t("playCount", { count: all.total.plays }), clock(all.total.duration), bytes(all.total.bytes))}</p>
-      {asset === "" && <Table<Played> label={t("mostPlayed")} columns={[assetColumn, ...sumColumns()]} rows={all?.assets} rowKey={(played) => played.asset} empty={t("nothingPlayed")} />}
-      <Table<Day> label={t("playsByDay")} columns={[{ title: t("dayUtc"), value: ({ day }) => day }, ...sumColumns()]} rows={days} rowKey={({ day }) => day} empty={t("nothingPlayed")} />
+      <p class="about">
+        {all && facts(t("playCount", { count: all.total.plays }), clock(all.total.duration), bytes(all.total.bytes))}
+      </p>
+      {asset === "" && (
+        <Table<Played>
+          label={t("mostPlayed")}
+          columns={[assetColumn, ...sumColumns()]}
+          rows={all?.assets}
+          rowKey={(played) => played.asset}
+          empty={t("nothingPlayed")}
+        />
+      )}
+      <Table<Day>
+        label={t("playsByDay")}
+        columns={[{ title: t("dayUtc"), value: ({ day }) => day }, ...sumColumns()]}
+        rows={days}
+        rowKey={({ day }) => day}
+        empty={t("nothingPlayed")}
+      />
     </>
   );
 }
 
 function sumColumns(): Column<Sums>[] {
-  return [{ title: t("plays"), value: ({ plays }) => plays }, shownColumn(t("duration"), ({ duration }) => duration, clock), shownColumn(t("sent"), (sums) => sums.bytes, bytes)];
+  return [
+    { title: t("plays"), value: ({ plays }) => plays },
+    shownColumn(t("duration"), ({ duration }) => duration, clock),
+    shownColumn(t("sent"), (sums) => sums.bytes, bytes),
+  ];
 }

@@ -21,11 +21,29 @@ interface Props {
 export function TaskTable({ api, say, tasks, changed }: Props): JSX.Element {
   const action = ({ id, state }: Task) => {
     const send = (method: string, path: string) => () => api.ask(method, `/v1/tasks/${id}${path}`).then(changed);
-    if (state === "waiting" || state === "running") return <Action key="cancel" text={t("cancel")} question={t("reallyCancel")} work={send("DELETE", "")} say={say} needs="admin" />;
-    return state !== "done" && <Action key="restart" text={t("restart")} work={send("POST", "/restart")} say={say} needs="admin" />;
+    if (state === "waiting" || state === "running")
+      return (
+        <Action
+          key="cancel"
+          text={t("cancel")}
+          question={t("reallyCancel")}
+          work={send("DELETE", "")}
+          say={say}
+          needs="admin"
+        />
+      );
+    return (
+      state !== "done" && (
+        <Action key="restart" text={t("restart")} work={send("POST", "/restart")} say={say} needs="admin" />
+      )
+    );
   };
   const columns: Column<Task>[] = [
-    shortColumn(t("steps"), ({ steps }) => steps.map(({ kind }) => kind).join(", "), ({ id }) => `#tasks/${id}`),
+    shortColumn(
+      t("steps"),
+      ({ steps }) => steps.map(({ kind }) => kind).join(", "),
+      ({ id }) => `#tasks/${id}`,
+    ),
     progressColumn(),
     shortColumn(t("input"), inputText, ({ asset }) => asset && `#library/${asset}`),
     createdColumn(),

@@ -35,12 +35,21 @@ class Queue {
   private count = 0;
 
   constructor(private readonly api: Api) {
-    addEventListener("beforeunload", (event) => this.uploads.some(({ problem }) => problem === undefined) && event.preventDefault());
+    addEventListener(
+      "beforeunload",
+      (event) => this.uploads.some(({ problem }) => problem === undefined) && event.preventDefault(),
+    );
   }
 
   add(files: File[]): void {
     for (const file of files) {
-      const upload: Upload = { number: ++this.count, file, stop: new AbortController(), sent: 0, state: t("uploadWaiting") };
+      const upload: Upload = {
+        number: ++this.count,
+        file,
+        stop: new AbortController(),
+        sent: 0,
+        state: t("uploadWaiting"),
+      };
       this.uploads.push(upload);
       this.last = this.last.then(() => this.send(upload));
     }
@@ -59,7 +68,8 @@ class Queue {
       Object.assign(upload, news);
       this.changed();
     };
-    const progress = (sent: number) => update({ sent, state: t("someOf", { some: bytes(sent), all: bytes(file.size) }) });
+    const progress = (sent: number) =>
+      update({ sent, state: t("someOf", { some: bytes(sent), all: bytes(file.size) }) });
     const interrupted = () => update({ state: t("uploadInterrupted") });
 
     const client = new Uploads(platform(), this.api.url(""), PATH, async () => ({ token: this.api.token, device: "" }));
@@ -68,12 +78,22 @@ class Queue {
       id = given;
     };
     try {
-      await client.transfer(file, { name: file.name, created, progress, interrupted, signal: stop.signal }, async () => {});
+      await client.transfer(
+        file,
+        { name: file.name, created, progress, interrupted, signal: stop.signal },
+        async () => {},
+      );
       this.remove(upload);
     } catch (error) {
       // What stays expires.
       if (id !== undefined) await client.cancel(id).catch(() => {});
-      update({ problem: problemOf(error instanceof ApiError ? new Refusal(error.status, error.code?.toString(), error.message, error.action) : error) });
+      update({
+        problem: problemOf(
+          error instanceof ApiError
+            ? new Refusal(error.status, error.code?.toString(), error.message, error.action)
+            : error,
+        ),
+      });
     }
   }
 }
@@ -104,9 +124,20 @@ export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () 
   const item = (upload: Upload) => (
     <li key={upload.number}>
       <Short text={upload.file.name} />
-      {upload.problem === undefined && <progress max={upload.file.size} value={upload.sent} aria-label={upload.file.name} />}
-      {upload.problem === undefined ? <span class="about">{upload.state}</span> : <ProblemBox problem={upload.problem} />}
-      <Action text={t(upload.problem === undefined ? "cancel" : "close")} about={upload.file.name} work={() => queue.remove(upload)} say={say} />
+      {upload.problem === undefined && (
+        <progress max={upload.file.size} value={upload.sent} aria-label={upload.file.name} />
+      )}
+      {upload.problem === undefined ? (
+        <span class="about">{upload.state}</span>
+      ) : (
+        <ProblemBox problem={upload.problem} />
+      )}
+      <Action
+        text={t(upload.problem === undefined ? "cancel" : "close")}
+        about={upload.file.name}
+        work={() => queue.remove(upload)}
+        say={say}
+      />
     </li>
   );
 
@@ -116,10 +147,21 @@ export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () 
         <h2>{t("dropFiles")}</h2>
         <Action text={t("chooseFiles")} work={() => chooser.current?.click()} say={say} />
       </div>
-      <input ref={chooser} type="file" multiple hidden aria-label={t("filesToUpload")} onChange={(event) => take(event.currentTarget)} />
-      <ul class="uploads" aria-label={t("uploads")}>{queue.uploads.map(item)}</ul>
+      <input
+        ref={chooser}
+        type="file"
+        multiple
+        hidden
+        aria-label={t("filesToUpload")}
+        onChange={(event) => take(event.currentTarget)}
+      />
+      <ul class="uploads" aria-label={t("uploads")}>
+        {queue.uploads.map(item)}
+      </ul>
       <Form action={t("fetch")} work={fetchUrl} say={say}>
-        <Field label={t("orFromUrl")}><input name="url" type="url" required placeholder="https://…" dir="auto" /></Field>
+        <Field label={t("orFromUrl")}>
+          <input name="url" type="url" required placeholder="https://…" dir="auto" />
+        </Field>
       </Form>
     </div>
   );

@@ -10,7 +10,13 @@ export function AccountButton({ api, operator }: { api: Api; operator: Operator 
   const open = async (): Promise<void> => (await withWords(import("./account"))).showAccount(api, operator);
 
   return (
-    <button type="button" class="quiet small account" aria-haspopup="dialog" style="max-width: 100%; overflow-wrap: anywhere" onClick={() => void open()}>
+    <button
+      type="button"
+      class="quiet small account"
+      aria-haspopup="dialog"
+      style="max-width: 100%; overflow-wrap: anywhere"
+      onClick={() => void open()}
+    >
       <bdi>{operator.name}</bdi>
     </button>
   );

@@ -30,14 +30,18 @@ export function showAccount(api: Api, operator: Operator): void {
 function Account({ api, operator, close }: { api: Api; operator: Operator; close: () => void }): JSX.Element {
   return (
     <div class="sign-in">
-      <h2><bdi>{operator.name}</bdi></h2>
+      <h2>
+        <bdi>{operator.name}</bdi>
+      </h2>
       <p>
         <strong>{t(operator.role)}</strong>
         <br />
         {t(`${operator.role}May`)}
       </p>
       {operator.signIn === "password" && <PasswordForm api={api} name={operator.name} />}
-      <button type="button" class="quiet" onClick={close}>{common("close")}</button>
+      <button type="button" class="quiet" onClick={close}>
+        {common("close")}
+      </button>
     </div>
   );
 }
@@ -72,7 +76,9 @@ function PasswordForm({ api, name }: { api: Api; name: string }): JSX.Element {
       </Field>
       <ProblemBox problem={signInProblem(problem)} />
       <p role="status">{isChanged && t("passwordChanged")}</p>
-      <button type="submit" class="primary">{t("changePassword")}</button>
+      <button type="submit" class="primary">
+        {t("changePassword")}
+      </button>
     </form>
   );
 }

@@ -23,7 +23,14 @@ export interface Session {
 }
 
 /** The tabs whose lists the server refuses to lower roles. */
-const ROLE_OF_TAB: Record<string, Role> = { files: "moderator", reports: "moderator", operators: "admin", pages: "admin", sms: "admin", trail: "admin" };
+const ROLE_OF_TAB: Record<string, Role> = {
+  files: "moderator",
+  reports: "moderator",
+  operators: "admin",
+  pages: "admin",
+  sms: "admin",
+  trail: "admin",
+};
 
 /** Whether a tab is of use to a role. */
 export function isOffered(tab: string, role: Role): boolean {

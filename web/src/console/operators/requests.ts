@@ -36,7 +36,9 @@ export async function signInByPassword(name: string, password: string): Promise<
 
 /** Sends the browser to the identity provider. */
 export async function startAtProvider(): Promise<void> {
-  const { url, ticket } = await send<{ url: string; ticket: string }>("/v1/console/oidc/start", { redirectUrl: redirectUrl() });
+  const { url, ticket } = await send<{ url: string; ticket: string }>("/v1/console/oidc/start", {
+    redirectUrl: redirectUrl(),
+  });
   const started: Started = { ticket, address: location.href };
   sessionStorage.setItem(STARTED, JSON.stringify(started));
   location.assign(url);
@@ -52,9 +54,15 @@ export async function finishAtProvider(): Promise<string> {
   // Anybody can make a link with such a query, so its texts count only in a tab that has started a sign-in.
   if (started === null) throw new Refusal(400, undefined, t("notStarted"), t("startAgain"));
   const error = answer.get("error");
-  if (error !== null) throw new Refusal(403, error, t("providerRefused"), answer.get("error_description") ?? t("startAgain"));
+  if (error !== null)
+    throw new Refusal(403, error, t("providerRefused"), answer.get("error_description") ?? t("startAgain"));
 
-  const body = { redirectUrl: redirectUrl(), ticket: started.ticket, code: answer.get("code"), state: answer.get("state") };
+  const body = {
+    redirectUrl: redirectUrl(),
+    ticket: started.ticket,
+    code: answer.get("code"),
+    state: answer.get("state"),
+  };
   return (await send<Session>("/v1/console/oidc/finish", body)).token;
 }
 
@@ -64,7 +72,11 @@ function redirectUrl(): string {
 
 async function send<Answer>(path: string, body?: object): Promise<Answer> {
   const post = body && { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
-  const answer = await fetch(PREFIX + path, { cache: "no-store", signal: AbortSignal.timeout(ANSWER_MS), ...post }).catch(() => {
+  const answer = await fetch(PREFIX + path, {
+    cache: "no-store",
+    signal: AbortSignal.timeout(ANSWER_MS),
+    ...post,
+  }).catch(() => {
     throw new Refusal(0, undefined, common("noNode"), t("startAgain"));
   });
 

@@ -16,7 +16,9 @@ import { type Methods, signInByPassword, signInMethods, startAtProvider } from "
 type Enter = (token: string) => Promise<void>;
 
 /** Runs the work of a form with the values of its fields. */
-type Submit = (work: (value: (name: string) => string) => Promise<void>) => (event: TargetedSubmitEvent<HTMLFormElement>) => void;
+type Submit = (
+  work: (value: (name: string) => string) => Promise<void>,
+) => (event: TargetedSubmitEvent<HTMLFormElement>) => void;
 
 /** Shows the page in `app`. `problem` is why the operator is here. */
 export async function signInView(app: HTMLElement, enter: Enter, problem: unknown): Promise<void> {
@@ -29,7 +31,15 @@ export async function signInView(app: HTMLElement, enter: Enter, problem: unknow
   main.querySelector<HTMLElement>("button, input, textarea")?.focus();
 }
 
-function SignIn({ methods, enter, firstProblem }: { methods: Methods; enter: Enter; firstProblem: unknown }): JSX.Element {
+function SignIn({
+  methods,
+  enter,
+  firstProblem,
+}: {
+  methods: Methods;
+  enter: Enter;
+  firstProblem: unknown;
+}): JSX.Element {
   const [problem, setProblem] = useState(firstProblem);
   const [isBusy, setBusy] = useState(false);
 
@@ -39,10 +49,14 @@ function SignIn({ methods, enter, firstProblem }: { methods: Methods; enter: Ent
     const data = new FormData(event.currentTarget);
     setBusy(true);
     setProblem(undefined);
-    void work((name) => String(data.get(name) ?? "")).catch(setProblem).finally(() => setBusy(false));
+    void work((name) => String(data.get(name) ?? ""))
+      .catch(setProblem)
+      .finally(() => setBusy(false));
   };
   const button = (text: string, isMain: boolean): JSX.Element => (
-    <button type="submit" class={isMain ? "primary" : "quiet"} aria-disabled={isBusy}>{text}</button>
+    <button type="submit" class={isMain ? "primary" : "quiet"} aria-disabled={isBusy}>
+      {text}
+    </button>
   );
 
   const { password, provider } = methods;
@@ -50,7 +64,15 @@ function SignIn({ methods, enter, firstProblem }: { methods: Methods; enter: Ent
   const tokenForm = (
     <form onSubmit={submit((value) => enter(value("token").trim()))}>
       <Field label={t("token")}>
-        <textarea name="token" rows={4} required dir="ltr" autocomplete="off" spellcheck={false} autocapitalize="none" />
+        <textarea
+          name="token"
+          rows={4}
+          required
+          dir="ltr"
+          autocomplete="off"
+          spellcheck={false}
+          autocapitalize="none"
+        />
       </Field>
       <Command text="stoa token --identity YOU --grants list,admin,create,record,nodes,chat">{t("tokenHow")}</Command>
       {button(t("openConsole"), !hasOperators)}
@@ -92,7 +114,9 @@ function Command({ text, children }: { text: string; children: ComponentChildren
   return (
     <p class="note">
       {children}
-      <code class="command" dir="ltr">{text}</code>
+      <code class="command" dir="ltr">
+        {text}
+      </code>
     </p>
   );
 }

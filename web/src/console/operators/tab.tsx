@@ -24,9 +24,18 @@ interface Issued {
 
 /** The list of operators, and a form that adds one. */
 export function OperatorsTab({ api, say }: TabProps): JSX.Element {
-  const [operators, reload] = usePolled(async () => (await api.get<{ operators?: Operator[] }>(PATH)).operators ?? [], [], say);
+  const [operators, reload] = usePolled(
+    async () => (await api.get<{ operators?: Operator[] }>(PATH)).operators ?? [],
+    [],
+    say,
+  );
   const [issued, setIssued] = useState<Issued>();
-  const [own] = usePolled(async () => (isSession(api.token) ? (await api.get<Session>(SESSION_PATH)).operator.name : ""), [], say, Infinity);
+  const [own] = usePolled(
+    async () => (isSession(api.token) ? (await api.get<Session>(SESSION_PATH)).operator.name : ""),
+    [],
+    say,
+    Infinity,
+  );
 
   const change = async (name: string, method: "PATCH" | "DELETE", body?: object): Promise<void> => {
     await api.ask(method, `${PATH}/${encodeURIComponent(name)}`, body);
@@ -48,16 +57,45 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
   const actions = ({ name, signIn, disabled }: Operator): JSX.Element => (
     <>
       {/* Resetting one's own would end this session before the new password is read. */}
-      {signIn === "password" && own !== undefined && name !== own && <Action text={t("resetPassword")} about={name} question={t("resetSure")} work={() => resetPassword(name)} say={say} />}
-      <Action text={t(disabled ? "enable" : "disable")} about={name} work={() => change(name, "PATCH", { disabled: !disabled })} say={say} />
-      <Action text={t("remove")} about={name} question={t("removeSure")} work={() => change(name, "DELETE")} say={say} />
+      {signIn === "password" && own !== undefined && name !== own && (
+        <Action
+          text={t("resetPassword")}
+          about={name}
+          question={t("resetSure")}
+          work={() => resetPassword(name)}
+          say={say}
+        />
+      )}
+      <Action
+        text={t(disabled ? "enable" : "disable")}
+        about={name}
+        work={() => change(name, "PATCH", { disabled: !disabled })}
+        say={say}
+      />
+      <Action
+        text={t("remove")}
+        about={name}
+        question={t("removeSure")}
+        work={() => change(name, "DELETE")}
+        say={say}
+      />
     </>
   );
   const columns: Column<Operator>[] = [
     { title: t("name"), value: ({ name }) => name },
-    { title: t("role"), value: ({ role }) => t(role), cell: (row) => <RoleCell key={row.role} operator={row} say={say} save={(role) => change(row.name, "PATCH", { role })} /> },
+    {
+      title: t("role"),
+      value: ({ role }) => t(role),
+      cell: (row) => (
+        <RoleCell key={row.role} operator={row} say={say} save={(role) => change(row.name, "PATCH", { role })} />
+      ),
+    },
     { title: t("signsInBy"), value: ({ signIn }) => t(signIn) },
-    { title: t("state"), value: stateText, cell: (row) => <Mark look={row.disabled ? "bad" : row.sessions ? "good" : "neutral"}>{stateText(row)}</Mark> },
+    {
+      title: t("state"),
+      value: stateText,
+      cell: (row) => <Mark look={row.disabled ? "bad" : row.sessions ? "good" : "neutral"}>{stateText(row)}</Mark>,
+    },
     timeColumn(t("lastSignIn"), ({ signedInAt }) => signedInAt),
     { cell: actions },
   ];
@@ -66,7 +104,15 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
     <section aria-label={t("operators")}>
       <Form action={t("add")} work={add} say={say}>
         <Field label={t("name")}>
-          <input name="name" required maxLength={254} dir="auto" autocomplete="off" spellcheck={false} autocapitalize="none" />
+          <input
+            name="name"
+            required
+            maxLength={254}
+            dir="auto"
+            autocomplete="off"
+            spellcheck={false}
+            autocapitalize="none"
+          />
         </Field>
         <Field label={t("role")}>
           <select name="role">{roleOptions()}</select>
@@ -79,7 +125,13 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
           </p>
         )}
       </div>
-      <Table label={t("operators")} columns={columns} rows={operators} rowKey={({ name }) => name} empty={t("noOperators")} />
+      <Table
+        label={t("operators")}
+        columns={columns}
+        rows={operators}
+        rowKey={({ name }) => name}
+        empty={t("noOperators")}
+      />
       <dl class="roles about">
         {ROLES.map((role) => (
           <div key={role}>
@@ -94,13 +146,25 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
 }
 
 /** A role is saved by a press of its own: arrow keys change a list at each step. */
-function RoleCell({ operator, save, say }: { operator: Operator; save: (role: string) => Promise<void>; say: TabProps["say"] }): JSX.Element {
+function RoleCell({
+  operator,
+  save,
+  say,
+}: {
+  operator: Operator;
+  save: (role: string) => Promise<void>;
+  say: TabProps["say"];
+}): JSX.Element {
   const [chosen, setChosen] = useState<string>(operator.role);
   if (operator.signIn === "oidc") return <>{t(operator.role)}</>;
 
   return (
     <div class="role-choice">
-      <select aria-label={t("roleOf", { name: operator.name })} value={chosen} onChange={(event) => setChosen(event.currentTarget.value)}>
+      <select
+        aria-label={t("roleOf", { name: operator.name })}
+        value={chosen}
+        onChange={(event) => setChosen(event.currentTarget.value)}
+      >
         {roleOptions()}
       </select>
       {chosen !== operator.role && <Action text={t("save")} work={() => save(chosen)} say={say} />}

@@ -67,7 +67,12 @@ export function TrailTab({ api, say }: TabProps): JSX.Element {
 
   // A search may read the whole trail, so only the plain first page follows what happens.
   const isPlain = before === "" && Object.values(filter).every((value) => value === "");
-  const [page, reload] = usePolled(() => loadPage(api, filter, before), [filter, before], say, isPlain ? EVERY_MS : Infinity);
+  const [page, reload] = usePolled(
+    () => loadPage(api, filter, before),
+    [filter, before],
+    say,
+    isPlain ? EVERY_MS : Infinity,
+  );
 
   const search = (value: (name: string) => string): Promise<void> | undefined => {
     const until = value("until") && String(new Date(`${value("until")}T23:59:59.999`).getTime());
@@ -86,16 +91,27 @@ export function TrailTab({ api, say }: TabProps): JSX.Element {
           <input name="text" type="search" dir="auto" />
         </Field>
         <Field label={t("kind")}>
-          <select name="kind">{options([["", t("all")], ...KINDS.map((kind): [string, string] => [kind, t(kind)])])}</select>
+          <select name="kind">
+            {options([["", t("all")], ...KINDS.map((kind): [string, string] => [kind, t(kind)])])}
+          </select>
         </Field>
         <Field label={t("outcome")}>
-          <select name="outcome">{options([["", t("all")], ...OUTCOMES.map((outcome): [string, string] => [outcome, t(outcome)])])}</select>
+          <select name="outcome">
+            {options([["", t("all")], ...OUTCOMES.map((outcome): [string, string] => [outcome, t(outcome)])])}
+          </select>
         </Field>
         <Field label={t("until")}>
           <input name="until" type="date" min="1970-01-02" />
         </Field>
       </Form>
-      <Table label={t("trail")} columns={columns()} rows={page?.entries} rowKey={({ id }) => id} empty={t("noEntries")} finds={false} />
+      <Table
+        label={t("trail")}
+        columns={columns()}
+        rows={page?.entries}
+        rowKey={({ id }) => id}
+        empty={t("noEntries")}
+        finds={false}
+      />
       <div class="actions">
         {starts.length > 0 && <Action text={t("newer")} work={() => setStarts(starts.slice(0, -1))} say={say} />}
         {next && <Action text={t("older")} work={() => setStarts([...starts, next])} say={say} />}
@@ -121,7 +137,9 @@ function ActionName({ action }: { action: string }): JSX.Element {
   return (
     <div>
       {Object.hasOwn(ACTION_WORDS, action) && <div>{t(ACTION_WORDS[action as keyof typeof ACTION_WORDS])}</div>}
-      <code class="wraps" dir="ltr">{action}</code>
+      <code class="wraps" dir="ltr">
+        {action}
+      </code>
     </div>
   );
 }
@@ -135,7 +153,11 @@ function columns(): Column<Entry>[] {
   );
 
   return [
-    shownColumn(t("when"), ({ at }) => Number(at), (at) => clock.format(at)),
+    shownColumn(
+      t("when"),
+      ({ at }) => Number(at),
+      (at) => clock.format(at),
+    ),
     { title: t("who"), value: ({ actor, key }) => actor ?? key },
     { title: t("kind"), value: ({ role, kind }) => t(role ?? kind) },
     { title: t("action"), value: ({ action }) => action, cell: ({ action }) => <ActionName action={action} /> },

@@ -26,7 +26,11 @@ export function ExportData({ client }: { client: Client }): JSX.Element {
     <section class="account-section find">
       <h2>{t("yourData")}</h2>
       <p class="note">{t("exportHint")}</p>
-      {latest?.state === "ready" && <a href={latest.url} download>{t("downloadExport")}</a>}
+      {latest?.state === "ready" && (
+        <a href={latest.url} download>
+          {t("downloadExport")}
+        </a>
+      )}
       {(latest === undefined || latest.state === "failed") && <Button text={t("startExport")} press={start} />}
       <Note text={note || stateText(latest)} />
     </section>
@@ -36,5 +40,7 @@ export function ExportData({ client }: { client: Client }): JSX.Element {
 function stateText(latest: DataExport | undefined): string {
   if (latest === undefined) return "";
   if (latest.state !== "ready") return t(latest.state === "failed" ? "exportFailed" : "exportPreparing");
-  return t("exportReady", { time: new Date(latest.expiresAt).toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" }) });
+  return t("exportReady", {
+    time: new Date(latest.expiresAt).toLocaleString(locale(), { dateStyle: "medium", timeStyle: "short" }),
+  });
 }

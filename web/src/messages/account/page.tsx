@@ -98,7 +98,9 @@ function Picture({ client }: { client: Client }): JSX.Element {
       <Avatar client={client} user={client.user} />
       <input ref={picker} type="file" accept={IMAGES} hidden onChange={onChange} />
       <Button text={t("changePicture")} press={() => picker.current?.click()} />
-      {Boolean(client.profiles.of(client.user)?.avatar) && <Button text={t("removePicture")} press={() => run(() => set(""))} />}
+      {Boolean(client.profiles.of(client.user)?.avatar) && (
+        <Button text={t("removePicture")} press={() => run(() => set(""))} />
+      )}
       <Note text={note} />
     </div>
   );
@@ -119,11 +121,26 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
   return (
     <form class="find" onSubmit={save}>
       <Field label={t("yourName")} note={t("userNameIs", { user: client.user })}>
-        <input name="name" type="text" dir="auto" maxLength={64} autocomplete="nickname" placeholder={client.user} defaultValue={present} />
+        <input
+          name="name"
+          type="text"
+          dir="auto"
+          maxLength={64}
+          autocomplete="nickname"
+          placeholder={client.user}
+          defaultValue={present}
+        />
       </Field>
       <Field label={t("status")}>
-        <select value={presence.status} onChange={(event) => setPresence({ ...presence, status: event.currentTarget.value as Status })}>
-          {STATUSES.map((status) => <option key={status} value={status}>{t(status)}</option>)}
+        <select
+          value={presence.status}
+          onChange={(event) => setPresence({ ...presence, status: event.currentTarget.value as Status })}
+        >
+          {STATUSES.map((status) => (
+            <option key={status} value={status}>
+              {t(status)}
+            </option>
+          ))}
         </select>
       </Field>
       <Field label={t("statusMessage")}>
@@ -155,11 +172,21 @@ function Privacy({ client }: { client: Client }): JSX.Element {
 
   const change = (changed: PrivacyChoices, body: Record<string, unknown>): void => {
     setChoices(changed);
-    run(() => client.ask(body).finally(load).then(() => t("saved")));
+    run(() =>
+      client
+        .ask(body)
+        .finally(load)
+        .then(() => t("saved")),
+    );
   };
   const fields = (present: PrivacyChoices): JSX.Element => {
-    const setFindable = (value: string): void => change({ ...present, findable: value }, { profileSet: { custom: { [FINDABLE]: { value, visibility: "VISIBILITY_PRIVATE" } } } });
-    const setRules = (rules: PrivacyChoices["rules"]): void => change({ ...present, rules }, { contactRulesSet: { rules } });
+    const setFindable = (value: string): void =>
+      change(
+        { ...present, findable: value },
+        { profileSet: { custom: { [FINDABLE]: { value, visibility: "VISIBILITY_PRIVATE" } } } },
+      );
+    const setRules = (rules: PrivacyChoices["rules"]): void =>
+      change({ ...present, rules }, { contactRulesSet: { rules } });
     return (
       <>
         <Field label={t("whoFinds")} note={t("whoFindsHint")}>
@@ -171,8 +198,16 @@ function Privacy({ client }: { client: Client }): JSX.Element {
         </Field>
         {(["messages", "invitations"] as const).map((rule) => (
           <Field key={rule} label={t(rule === "messages" ? "whoWrites" : "whoAdds")}>
-            <select name={rule} value={present.rules[rule] ?? ALLOWED[0]} onChange={(event) => setRules({ ...present.rules, [rule]: event.currentTarget.value })}>
-              {ALLOWED.map((allowed) => <option key={allowed} value={allowed}>{t(allowed)}</option>)}
+            <select
+              name={rule}
+              value={present.rules[rule] ?? ALLOWED[0]}
+              onChange={(event) => setRules({ ...present.rules, [rule]: event.currentTarget.value })}
+            >
+              {ALLOWED.map((allowed) => (
+                <option key={allowed} value={allowed}>
+                  {t(allowed)}
+                </option>
+              ))}
             </select>
           </Field>
         ))}

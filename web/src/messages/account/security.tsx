@@ -7,7 +7,13 @@ import { locale } from "../../core/words";
 import { t } from "../../words/account";
 import { Button, Field, Note, openSheet, Submit, useWork } from "../kit";
 
-const PLATFORMS: Record<string, string> = { PLATFORM_IOS: "iOS", PLATFORM_ANDROID: "Android", PLATFORM_WINDOWS: "Windows", PLATFORM_MAC: "macOS", PLATFORM_LINUX: "Linux" };
+const PLATFORMS: Record<string, string> = {
+  PLATFORM_IOS: "iOS",
+  PLATFORM_ANDROID: "Android",
+  PLATFORM_WINDOWS: "Windows",
+  PLATFORM_MAC: "macOS",
+  PLATFORM_LINUX: "Linux",
+};
 
 /** A login, as the server lists it. */
 interface Device {
@@ -64,10 +70,16 @@ export function Devices({ client }: { client: Client }): JSX.Element {
     return (
       <li key={session}>
         <span class="person">
-          <span class="talk-name" dir="auto">{called}</span>
+          <span class="talk-name" dir="auto">
+            {called}
+          </span>
           <span class="talk-line">{id === list.own ? t("thisDevice") : t("lastActive", { time })}</span>
         </span>
-        {id !== list.own && <button type="button" class="quiet small" aria-label={t("logOutDevice", { name: called })} onClick={logOut}>{t("logOut")}</button>}
+        {id !== list.own && (
+          <button type="button" class="quiet small" aria-label={t("logOutDevice", { name: called })} onClick={logOut}>
+            {t("logOut")}
+          </button>
+        )}
       </li>
     );
   };
@@ -75,7 +87,9 @@ export function Devices({ client }: { client: Client }): JSX.Element {
   return (
     <section class="account-section">
       <h2>{t("devices")}</h2>
-      <ul class="people-rows" aria-label={t("devices")}>{list.devices.map(row)}</ul>
+      <ul class="people-rows" aria-label={t("devices")}>
+        {list.devices.map(row)}
+      </ul>
       <Note text={note} />
     </section>
   );

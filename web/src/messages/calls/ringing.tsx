@@ -27,7 +27,9 @@ interface Props {
 function Ringing({ client, open }: Props): JSX.Element | null {
   useClient(client, "calls", "people", "group");
   const [call] = client.calls.ringing();
-  return call === undefined ? null : <RingingCall key={`${call.conversation} ${call.seq}`} client={client} open={open} call={call} />;
+  return call === undefined ? null : (
+    <RingingCall key={`${call.conversation} ${call.seq}`} client={client} open={open} call={call} />
+  );
 }
 
 function RingingCall({ client, open, call }: Props & { call: Call }): JSX.Element {
@@ -37,7 +39,8 @@ function RingingCall({ client, open, call }: Props & { call: Call }): JSX.Elemen
   const { conversation, caller, video } = call;
   const { group } = client.conversation(conversation);
   const answer = (): void => {
-    const fail = (error: { code?: number }) => setFailure(TOO_LATE.includes(error.code ?? 0) ? t("answeredElsewhere") : failureText(error));
+    const fail = (error: { code?: number }) =>
+      setFailure(TOO_LATE.includes(error.code ?? 0) ? t("answeredElsewhere") : failureText(error));
     openCall(client, () => client.calls.answer(conversation)).then(() => open(conversation), fail);
   };
   // If the server does not hear of it, the call is missed instead.

@@ -35,9 +35,15 @@ function Details({ client, conversation, leave }: Props): JSX.Element {
       {peer !== undefined && <PersonDetails client={client} user={peer} work={work} />}
       <div class="deeds" hidden={conversation.head === 0 && peer !== undefined}>
         <Button text={t(pinned ? "unpinChat" : "pinChat")} press={() => work.run(() => settings.pin(id, !pinned))} />
-        <Button text={t(isMuted ? "unmuteChat" : "muteChat")} press={() => work.run(() => settings.mute(id, !isMuted))} />
+        <Button
+          text={t(isMuted ? "unmuteChat" : "muteChat")}
+          press={() => work.run(() => settings.mute(id, !isMuted))}
+        />
         <Button text={t("markUnread")} press={() => work.run(() => settings.mark(id, "unread", true).then(leave))} />
-        <Button text={t(isArchived ? "unarchive" : "archive")} press={() => work.run(() => settings.mark(id, "archived", !isArchived).then(isArchived ? undefined : leave))} />
+        <Button
+          text={t(isArchived ? "unarchive" : "archive")}
+          press={() => work.run(() => settings.mark(id, "archived", !isArchived).then(isArchived ? undefined : leave))}
+        />
         <Button text={t("hideChat")} press={() => work.run(() => settings.hide(id).then(leave))} />
       </div>
       {group !== undefined && <GroupDetails client={client} group={group} work={work} leave={leave} />}
@@ -63,14 +69,34 @@ function PersonDetails({ client, user, work }: { client: Client; user: string; w
       <p class="talk-line">{facts.filter(Boolean).join(" · ")}</p>
       {friend !== undefined && (
         <form class="invite" onSubmit={work.submit(({ remark = "" }) => roster.remark(user, remark.trim()))}>
-          <input name="remark" type="text" aria-label={t("remark")} placeholder={t("remark")} defaultValue={friend.remark ?? ""} dir="auto" maxLength={40} autocomplete="off" />
+          <input
+            name="remark"
+            type="text"
+            aria-label={t("remark")}
+            placeholder={t("remark")}
+            defaultValue={friend.remark ?? ""}
+            dir="auto"
+            maxLength={40}
+            autocomplete="off"
+          />
           <Submit text={t("save")} />
         </form>
       )}
       <div class="deeds">
-        {friend === undefined && !isAsked && <Button text={t("addFriend")} press={() => work.run(() => roster.request(user))} />}
-        {friend !== undefined && <SureButton text={t("removeFriend")} question={t("reallyRemove")} press={() => work.run(() => roster.remove(user))} />}
-        <Button text={t(isBlocked ? "unblock" : "block")} press={() => work.run(() => roster.block(user, !isBlocked))} />
+        {friend === undefined && !isAsked && (
+          <Button text={t("addFriend")} press={() => work.run(() => roster.request(user))} />
+        )}
+        {friend !== undefined && (
+          <SureButton
+            text={t("removeFriend")}
+            question={t("reallyRemove")}
+            press={() => work.run(() => roster.remove(user))}
+          />
+        )}
+        <Button
+          text={t(isBlocked ? "unblock" : "block")}
+          press={() => work.run(() => roster.block(user, !isBlocked))}
+        />
         <Button text={t("reportUser")} press={() => openReport({ client, user })} />
       </div>
     </>

@@ -30,7 +30,17 @@ interface MembersDone {
   failed?: { user: string; code?: number; message?: string }[];
 }
 
-export function GroupDetails({ client, group, work, leave }: { client: Client; group: string; work: Work; leave: () => void }): JSX.Element {
+export function GroupDetails({
+  client,
+  group,
+  work,
+  leave,
+}: {
+  client: Client;
+  group: string;
+  work: Work;
+  leave: () => void;
+}): JSX.Element {
   const info = client.group(group);
   const rights = rightsIn(info);
   const { leads, owns, isPrivate, invites } = rights;
@@ -52,13 +62,21 @@ export function GroupDetails({ client, group, work, leave }: { client: Client; g
 
   return (
     <>
-      {Boolean(info?.notice) && <p class="group-notice" dir="auto">{info?.notice}</p>}
+      {Boolean(info?.notice) && (
+        <p class="group-notice" dir="auto">
+          {info?.notice}
+        </p>
+      )}
       <ul class="people-rows" aria-label={t("joinRequests")}>
         {joins.map(({ user, message }) => (
           <li key={user}>
             <Avatar client={client} user={user} />
             <Person client={client} user={user} line={message || t("asksToJoin")} />
-            <Button text={t("accept")} look="primary" press={() => act({ groupJoinAnswer: { group, user, accept: true } })} />
+            <Button
+              text={t("accept")}
+              look="primary"
+              press={() => act({ groupJoinAnswer: { group, user, accept: true } })}
+            />
             <Button text={t("decline")} press={() => act({ groupJoinAnswer: { group, user, accept: false } })} />
           </li>
         ))}
@@ -66,42 +84,93 @@ export function GroupDetails({ client, group, work, leave }: { client: Client; g
       {invites && <Button text={t("inviteByLink")} look="primary" press={() => openInviteLink(client, group)} />}
       {invites && <PeopleSearch client={client} row={candidate} choose={add} isQuiet />}
       <ul class="people-rows" aria-label={t("members")}>
-        {members.map((member) => <MemberRow key={member.user} client={client} group={group} member={member} rights={rights} act={act} />)}
+        {members.map((member) => (
+          <MemberRow key={member.user} client={client} group={group} member={member} rights={rights} act={act} />
+        ))}
       </ul>
 
       {(leads || isPrivate) && (
         <>
-          <form class="invite" onSubmit={work.submit(({ name = "" }) => ask({ groupUpdate: { group, name: name.trim() } }))}>
-            <input name="name" type="text" aria-label={t("groupName")} defaultValue={info?.name ?? ""} dir="auto" maxLength={64} required />
+          <form
+            class="invite"
+            onSubmit={work.submit(({ name = "" }) => ask({ groupUpdate: { group, name: name.trim() } }))}
+          >
+            <input
+              name="name"
+              type="text"
+              aria-label={t("groupName")}
+              defaultValue={info?.name ?? ""}
+              dir="auto"
+              maxLength={64}
+              required
+            />
             <Submit text={t("rename")} />
           </form>
-          <form class="invite" onSubmit={work.submit(({ notice = "" }) => ask({ groupUpdate: { group, notice: notice.trim() } }))}>
-            <input name="notice" type="text" aria-label={t("notice")} placeholder={t("notice")} defaultValue={info?.notice ?? ""} dir="auto" maxLength={300} autocomplete="off" />
+          <form
+            class="invite"
+            onSubmit={work.submit(({ notice = "" }) => ask({ groupUpdate: { group, notice: notice.trim() } }))}
+          >
+            <input
+              name="notice"
+              type="text"
+              aria-label={t("notice")}
+              placeholder={t("notice")}
+              defaultValue={info?.notice ?? ""}
+              dir="auto"
+              maxLength={300}
+              autocomplete="off"
+            />
             <Submit text={t("setNotice")} />
           </form>
         </>
       )}
       {!isPrivate && <p class="talk-line">{t("groupIdIs", { id: group })}</p>}
       <div class="deeds">
-        {leads && !isPrivate && <Button text={t(info?.mutedAll === true ? "unmuteAll" : "muteAll")} press={() => act({ groupMuteAll: { group, on: info?.mutedAll !== true } })} />}
+        {leads && !isPrivate && (
+          <Button
+            text={t(info?.mutedAll === true ? "unmuteAll" : "muteAll")}
+            press={() => act({ groupMuteAll: { group, on: info?.mutedAll !== true } })}
+          />
+        )}
         {owns && !isPrivate ? (
-          <SureButton text={t("deleteGroup")} question={t("reallyDelete")} press={() => work.run(() => ask({ groupDismiss: { group } }).then(leave))} />
+          <SureButton
+            text={t("deleteGroup")}
+            question={t("reallyDelete")}
+            press={() => work.run(() => ask({ groupDismiss: { group } }).then(leave))}
+          />
         ) : (
-          <SureButton text={t("leaveGroup")} question={t("reallyLeave")} press={() => work.run(() => ask({ groupLeave: { group } }).then(leave))} />
+          <SureButton
+            text={t("leaveGroup")}
+            question={t("reallyLeave")}
+            press={() => work.run(() => ask({ groupLeave: { group } }).then(leave))}
+          />
         )}
       </div>
     </>
   );
 }
 
-function MemberRow({ client, group, member, rights, act }: { client: Client; group: string; member: Member; rights: Rights; act: (body: Body) => void }): JSX.Element {
+function MemberRow({
+  client,
+  group,
+  member,
+  rights,
+  act,
+}: {
+  client: Client;
+  group: string;
+  member: Member;
+  rights: Rights;
+  act: (body: Body) => void;
+}): JSX.Element {
   const { user } = member;
   const { leads, owns, isPrivate } = rights;
   const role = member.role === "ROLE_OWNER" ? "owner" : member.role === "ROLE_ADMIN" ? "admin" : "member";
   const isMuted = Number(member.mutedUntil ?? 0) > Date.now();
   const isBelow = user !== client.user && role !== "owner" && (owns || (leads && role === "member"));
 
-  const changeRole = (): void => act({ groupRole: { group, user, role: role === "admin" ? "ROLE_MEMBER" : "ROLE_ADMIN" } });
+  const changeRole = (): void =>
+    act({ groupRole: { group, user, role: role === "admin" ? "ROLE_MEMBER" : "ROLE_ADMIN" } });
   const mute = (): void => act({ groupMute: { group, user, until: isMuted ? "0" : String(Date.now() + MUTED_MS) } });
 
   return (
@@ -111,9 +180,19 @@ function MemberRow({ client, group, member, rights, act }: { client: Client; gro
       {isBelow && (
         <Fold text={t("manage")} label={t("manageMember", { name: user })}>
           {owns && !isPrivate && <Button text={t(role === "admin" ? "makeMember" : "makeAdmin")} press={changeRole} />}
-          {owns && <SureButton text={t("makeOwner")} question={t("reallyMakeOwner")} press={() => act({ groupTransfer: { group, to: user } })} />}
+          {owns && (
+            <SureButton
+              text={t("makeOwner")}
+              question={t("reallyMakeOwner")}
+              press={() => act({ groupTransfer: { group, to: user } })}
+            />
+          )}
           {!isPrivate && <Button text={t(isMuted ? "unmuteMember" : "muteMember")} press={mute} />}
-          <SureButton text={t("remove")} question={t("reallyRemove")} press={() => act({ groupRemove: { group, users: [user] } })} />
+          <SureButton
+            text={t("remove")}
+            question={t("reallyRemove")}
+            press={() => act({ groupRemove: { group, users: [user] } })}
+          />
         </Fold>
       )}
     </li>
@@ -127,7 +206,9 @@ function useLists(client: Client, group: string, isMember: boolean, leads: boole
   useEffect(() => {
     const load = async (): Promise<void> => {
       const members = isMember ? await client.members(group) : [];
-      const { joins = [] } = leads ? await client.ask<{ joins?: JoinRequest[] }>({ groupJoinList: { group, limit: 100 } }) : {};
+      const { joins = [] } = leads
+        ? await client.ask<{ joins?: JoinRequest[] }>({ groupJoinList: { group, limit: 100 } })
+        : {};
       setLists({ members, joins });
     };
     // What was shown stays until the next change.
@@ -142,6 +223,12 @@ function rightsIn(info: Group | undefined): Rights {
   const role = info?.member?.role;
   const leads = role === "ROLE_OWNER" || role === "ROLE_ADMIN";
   const rule = info?.rules?.invite ?? "INVITE_RULE_MEMBERS";
-  const invites = info?.member !== undefined && (rule === "INVITE_RULE_MEMBERS" || (rule === "INVITE_RULE_ADMINS" && leads));
-  return { leads, owns: role === "ROLE_OWNER", isPrivate: (info?.kind ?? "GROUP_KIND_PRIVATE") === "GROUP_KIND_PRIVATE", invites };
+  const invites =
+    info?.member !== undefined && (rule === "INVITE_RULE_MEMBERS" || (rule === "INVITE_RULE_ADMINS" && leads));
+  return {
+    leads,
+    owns: role === "ROLE_OWNER",
+    isPrivate: (info?.kind ?? "GROUP_KIND_PRIVATE") === "GROUP_KIND_PRIVATE",
+    invites,
+  };
 }

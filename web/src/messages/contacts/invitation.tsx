@@ -53,10 +53,25 @@ function InviteLink({ client, group }: { client: Client; group: string }): JSX.E
   return (
     <>
       <p class="note">{t("linkHint", { date })}</p>
-      <input type="text" aria-label={t("inviteLink")} value={address} dir="ltr" readOnly onFocus={(event) => event.currentTarget.select()} />
+      <input
+        type="text"
+        aria-label={t("inviteLink")}
+        value={address}
+        dir="ltr"
+        readOnly
+        onFocus={(event) => event.currentTarget.select()}
+      />
       <div class="deeds">
-        <Button text={t("copyLink")} look="primary" press={() => run(async () => t((await copy(address)) ? "copied" : "notCopied"))} />
-        <SureButton text={t("resetLink")} question={t("reallyReset")} press={() => run(async () => setLink(await directory.newLink(group)))} />
+        <Button
+          text={t("copyLink")}
+          look="primary"
+          press={() => run(async () => t((await copy(address)) ? "copied" : "notCopied"))}
+        />
+        <SureButton
+          text={t("resetLink")}
+          question={t("reallyReset")}
+          press={() => run(async () => setLink(await directory.newLink(group)))}
+        />
         <SureButton text={t("endLink")} question={t("reallyEndLink")} press={() => run(end)} />
       </div>
       <Note text={note} />
@@ -64,11 +79,20 @@ function InviteLink({ client, group }: { client: Client; group: string }): JSX.E
   );
 }
 
-function Invitation({ client, code, enter }: { client: Client; code: string; enter: (group: string) => void }): JSX.Element {
+function Invitation({
+  client,
+  code,
+  enter,
+}: {
+  client: Client;
+  code: string;
+  enter: (group: string) => void;
+}): JSX.Element {
   const [invitation, setInvitation] = useState<GroupInvitation>();
   const { note, run } = useWork();
 
-  const explain = (error: { code?: number }): string | Promise<never> => (error.code === NOT_FOUND ? t("linkInvalid") : Promise.reject(error));
+  const explain = (error: { code?: number }): string | Promise<never> =>
+    error.code === NOT_FOUND ? t("linkInvalid") : Promise.reject(error);
   const show = (found: GroupInvitation): void => (found.member === true ? enter(found.group) : setInvitation(found));
   useEffect(() => run(() => client.directory.invitation(code).then(show, explain)), []);
 
@@ -77,11 +101,17 @@ function Invitation({ client, code, enter }: { client: Client; code: string; ent
       {invitation !== undefined && (
         <>
           <div class="person">
-            <span class="talk-name" dir="auto">{invitation.name}</span>
+            <span class="talk-name" dir="auto">
+              {invitation.name}
+            </span>
             <span class="talk-line">{messages("memberCount", { count: invitation.members ?? 0 })}</span>
           </div>
           {Boolean(invitation.about) && <p dir="auto">{invitation.about}</p>}
-          <Button text={messages("join")} look="primary" press={() => run(() => client.directory.accept(code).then(show, explain))} />
+          <Button
+            text={messages("join")}
+            look="primary"
+            press={() => run(() => client.directory.accept(code).then(show, explain))}
+          />
         </>
       )}
       <Note text={note} />

@@ -55,7 +55,8 @@ function NewGroup({ client, open }: Props): JSX.Element {
   const [members, setMembers] = useState<string[]>([]);
   const { note, submit } = useWork();
 
-  const toggle = (user: string): void => setMembers((before) => (before.includes(user) ? before.filter((other) => other !== user) : [...before, user]));
+  const toggle = (user: string): void =>
+    setMembers((before) => (before.includes(user) ? before.filter((other) => other !== user) : [...before, user]));
   const row = (user: string): JSX.Element => (
     <label>
       <Avatar client={client} user={user} />

@@ -7,7 +7,14 @@ import { t } from "../../words/contacts";
 import { statusLine } from "../format";
 import { Avatar, Button, Fold, Note, Person, Submit, SureButton, useClient, useWork } from "../kit";
 
-const ID_FIELD = { type: "text", autocapitalize: "none", autocomplete: "off", spellcheck: false, maxLength: 64, required: true } as const;
+const ID_FIELD = {
+  type: "text",
+  autocapitalize: "none",
+  autocomplete: "off",
+  spellcheck: false,
+  maxLength: 64,
+  required: true,
+} as const;
 
 interface Props {
   client: Client;
@@ -48,7 +55,9 @@ function People({ client, open }: Props): JSX.Element {
             <Button text={t("decline")} press={() => run(() => roster.answer(user, false))} />
           </Row>
         ))}
-        {[...roster.outgoing.keys()].map((user) => <Row key={`to ${user}`} client={client} user={user} line={t("requestSent")} />)}
+        {[...roster.outgoing.keys()].map((user) => (
+          <Row key={`to ${user}`} client={client} user={user} line={t("requestSent")} />
+        ))}
       </ul>
 
       <h2>{t("friends")}</h2>
@@ -58,8 +67,16 @@ function People({ client, open }: Props): JSX.Element {
           <Row key={user} client={client} user={user} line={statusLine(roster.status(user), roster.statusText(user))}>
             <Button text={t("chat")} press={() => open(client.privateWith(user).id)} />
             <Fold text="⋯" label={t("moreAbout", { name: user })}>
-              <SureButton text={t("remove")} question={t("reallyRemove")} press={() => run(() => roster.remove(user))} />
-              <SureButton text={t("block")} question={t("reallyBlock")} press={() => run(() => roster.block(user, true))} />
+              <SureButton
+                text={t("remove")}
+                question={t("reallyRemove")}
+                press={() => run(() => roster.remove(user))}
+              />
+              <SureButton
+                text={t("block")}
+                question={t("reallyBlock")}
+                press={() => run(() => roster.block(user, true))}
+              />
             </Fold>
           </Row>
         ))}
@@ -79,7 +96,17 @@ function People({ client, open }: Props): JSX.Element {
   );
 }
 
-function Row({ client, user, line, children }: { client: Client; user: string; line: string; children?: ComponentChildren }): JSX.Element {
+function Row({
+  client,
+  user,
+  line,
+  children,
+}: {
+  client: Client;
+  user: string;
+  line: string;
+  children?: ComponentChildren;
+}): JSX.Element {
   return (
     <li>
       <Avatar client={client} user={user} status={client.roster.status(user)} />

@@ -40,7 +40,9 @@ function Report(props: Props & { close: () => void }): JSX.Element {
   return (
     <>
       <form class="find" onSubmit={send} hidden={isSent}>
-        <p class="quote" dir="auto">{"user" in props ? client.name(accused) : messageText(props.message).slice(0, 200)}</p>
+        <p class="quote" dir="auto">
+          {"user" in props ? client.name(accused) : messageText(props.message).slice(0, 200)}
+        </p>
         <fieldset>
           <legend class="label">{t("reportReason")}</legend>
           {REASONS.map(([value, key]) => (

@@ -58,9 +58,25 @@ export function PeopleSearch({ client, row, choose, chosen = [], isQuiet = false
 
   return (
     <>
-      <input type="search" aria-label={t("findPeople")} placeholder={t("findPeople")} dir="auto" maxLength={64} autocomplete="off" onInput={onInput} onKeyDown={onKeyDown} />
-      <ul class="found-people" aria-label={t("peopleFound")} aria-busy={words !== "" && !isCurrent} hidden={users.length === 0}>
-        {users.map((user) => <li key={user}>{row(user)}</li>)}
+      <input
+        type="search"
+        aria-label={t("findPeople")}
+        placeholder={t("findPeople")}
+        dir="auto"
+        maxLength={64}
+        autocomplete="off"
+        onInput={onInput}
+        onKeyDown={onKeyDown}
+      />
+      <ul
+        class="found-people"
+        aria-label={t("peopleFound")}
+        aria-busy={words !== "" && !isCurrent}
+        hidden={users.length === 0}
+      >
+        {users.map((user) => (
+          <li key={user}>{row(user)}</li>
+        ))}
       </ul>
       <Note text={(isCurrent && found.failure) || (isEmpty ? t("nobodyFound") : hint)} />
       {isCurrent && found.next !== "" && <Button text={t("searchOn")} press={() => setAfter(found.next)} />}
@@ -77,10 +93,18 @@ function useFound(client: Client, words: string, after: string): Found {
     const search = async (): Promise<Found> => {
       const { people, next } = await client.directory.find(words, after);
       for (const profile of people) client.profiles.saw(profile);
-      return { words, users: [...(after === "" ? [] : found.users), ...people.map(({ user }) => user)], next, failure: "" };
+      return {
+        words,
+        users: [...(after === "" ? [] : found.users), ...people.map(({ user }) => user)],
+        next,
+        failure: "",
+      };
     };
     const failed = (error: unknown): Found => ({ words, users: [], next: "", failure: failureText(error) });
-    const begin = (): void => void search().catch(failed).then((result) => isWanted && setFound(result));
+    const begin = (): void =>
+      void search()
+        .catch(failed)
+        .then((result) => isWanted && setFound(result));
 
     const timer = words === "" ? undefined : setTimeout(begin, PAUSE_MS);
     return () => {
@@ -93,7 +117,9 @@ function useFound(client: Client, words: string, after: string): Found {
 
 /** Friends by name, then those with whom the user has written lately. */
 function contactsOf(client: Client): string[] {
-  const friends = [...client.roster.friends.keys()].sort((a, b) => client.name(a).localeCompare(client.name(b), locale()));
+  const friends = [...client.roster.friends.keys()].sort((a, b) =>
+    client.name(a).localeCompare(client.name(b), locale()),
+  );
   const peers = client.list().flatMap(({ peer }) => peer ?? []);
   return [...new Set([...friends, ...peers])].slice(0, OFFERED_MAX);
 }

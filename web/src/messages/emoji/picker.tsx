@@ -14,7 +14,17 @@ const VERSION_MAX = 14;
 const COLUMNS = 9;
 const FOUND_MAX = 20 * COLUMNS;
 /** The words for Unicode's groups, in its order. */
-const GROUP_NAMES = ["emojiSmileys", "emojiPeople", "emojiNature", "emojiFood", "emojiTravel", "emojiActivities", "emojiObjects", "emojiSymbols", "emojiFlags"] as const;
+const GROUP_NAMES = [
+  "emojiSmileys",
+  "emojiPeople",
+  "emojiNature",
+  "emojiFood",
+  "emojiTravel",
+  "emojiActivities",
+  "emojiObjects",
+  "emojiSymbols",
+  "emojiFlags",
+] as const;
 
 interface Emoji {
   emoji: string;
@@ -30,7 +40,10 @@ export function pickEmoji(picked: (emoji: string) => void): void {
   const body = (close: () => void): JSX.Element => {
     const pick = (emoji: string): void => {
       chosen = emoji;
-      remember("messages.emoji", [...new Set([emoji, ...recent().map((one) => one.emoji)])].slice(0, COLUMNS).join(" "));
+      remember(
+        "messages.emoji",
+        [...new Set([emoji, ...recent().map((one) => one.emoji)])].slice(0, COLUMNS).join(" "),
+      );
       close();
     };
     return <Picker pick={pick} />;
@@ -54,17 +67,38 @@ function Picker({ pick }: { pick: (emoji: string) => void }): JSX.Element {
 
   return (
     <>
-      <input type="search" aria-label={t("findEmoji")} placeholder={t("findEmoji")} autocomplete="off" onInput={(event) => setWords(event.currentTarget.value.trim())} onKeyDown={onKeyDown} />
+      <input
+        type="search"
+        aria-label={t("findEmoji")}
+        placeholder={t("findEmoji")}
+        autocomplete="off"
+        onInput={(event) => setWords(event.currentTarget.value.trim())}
+        onKeyDown={onKeyDown}
+      />
       <div class="emoji-groups" hidden={words !== ""}>
         {GROUP_NAMES.map((name, index) => (
-          <button key={name} type="button" aria-label={t(name)} title={t(name)} aria-pressed={index === group} onClick={() => setGroup(index)}>
+          <button
+            key={name}
+            type="button"
+            aria-label={t(name)}
+            title={t(name)}
+            aria-pressed={index === group}
+            onClick={() => setGroup(index)}
+          >
             {GROUPS[index]?.[0]?.emoji}
           </button>
         ))}
       </div>
       <div key={group} class="emoji-grid">
         {shown.map(({ emoji, name }, index) => (
-          <button key={emoji} type="button" title={name} tabIndex={index === 0 ? 0 : -1} onClick={() => pick(emoji)} onKeyDown={moveFocus}>
+          <button
+            key={emoji}
+            type="button"
+            title={name}
+            tabIndex={index === 0 ? 0 : -1}
+            onClick={() => pick(emoji)}
+            onKeyDown={moveFocus}
+          >
             {emoji}
           </button>
         ))}

@@ -25,8 +25,12 @@ export function withBatch(before: readonly Line[], batch: readonly LiveMessage[]
 
     const message = readText(one, own);
     if (message === undefined) continue;
-    const isKnown = lines.some(({ identity, sentAt, text }) => identity === message.identity && sentAt === message.sentAt && text === message.text);
-    if (!isKnown) lines.splice(placeFor(lines, message), 0, { ...message, guest: one.guest === true, system: one.system === true });
+    const isKnown = lines.some(
+      ({ identity, sentAt, text }) =>
+        identity === message.identity && sentAt === message.sentAt && text === message.text,
+    );
+    if (!isKnown)
+      lines.splice(placeFor(lines, message), 0, { ...message, guest: one.guest === true, system: one.system === true });
   }
   return lines.slice(-LINES_MAX);
 }

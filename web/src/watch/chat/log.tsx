@@ -55,13 +55,20 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
     };
   }, [opened]);
 
-  const onScroll = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }: { currentTarget: HTMLElement }): void => {
+  const onScroll = ({
+    currentTarget: { scrollHeight, scrollTop, clientHeight },
+  }: {
+    currentTarget: HTMLElement;
+  }): void => {
     follows.current = scrollHeight - scrollTop - clientHeight < FOLLOW_PX;
   };
   const act = (done: Promise<void>, said: Outcome): void => {
     setOpened(undefined);
     log.current?.focus();
-    done.then(() => setOutcome(said), (error: unknown) => setOutcome({ text: problemOf(error).title }));
+    done.then(
+      () => setOutcome(said),
+      (error: unknown) => setOutcome({ text: problemOf(error).title }),
+    );
   };
   const restrained = outcome?.restrained;
 
@@ -74,7 +81,13 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
           <div class="talk-line" key={line.id}>
             <Words line={line} />
             {chat.isHost && !line.system && (
-              <button type="button" class="plain" aria-label={t("moderate", { name: line.name })} aria-expanded={opened === line} onClick={() => setOpened(opened === line ? undefined : line)}>
+              <button
+                type="button"
+                class="plain"
+                aria-label={t("moderate", { name: line.name })}
+                aria-expanded={opened === line}
+                onClick={() => setOpened(opened === line ? undefined : line)}
+              >
                 <Icon name="more" />
               </button>
             )}
@@ -85,7 +98,11 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
       <div class="talk-outcome" role="status">
         {outcome?.text}
         {restrained && (
-          <button type="button" class="quiet" onClick={() => act(chat.lift(restrained), { text: t("lifted", { name: restrained.name }) })}>
+          <button
+            type="button"
+            class="quiet"
+            onClick={() => act(chat.lift(restrained), { text: t("lifted", { name: restrained.name }) })}
+          >
             {t("undo")}
           </button>
         )}
@@ -107,13 +124,24 @@ function Words({ line }: { line: Line }): JSX.Element {
   );
 
   return (
-    <p class={line.system ? "talk-system" : undefined} title={new Date(line.sentAt).toLocaleTimeString(locale(), { timeStyle: "short" })}>
+    <p
+      class={line.system ? "talk-system" : undefined}
+      title={new Date(line.sentAt).toLocaleTimeString(locale(), { timeStyle: "short" })}
+    >
       <bdi class={line.local ? "talk-sender talk-own" : "talk-sender"}>{name}</bdi> <bdi>{pieces}</bdi>
     </p>
   );
 }
 
-function Actions({ chat, line, act }: { chat: Chat; line: Line; act: (done: Promise<void>, said: Outcome) => void }): JSX.Element {
+function Actions({
+  chat,
+  line,
+  act,
+}: {
+  chat: Chat;
+  line: Line;
+  act: (done: Promise<void>, said: Outcome) => void;
+}): JSX.Element {
   const actions = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => actions.current?.querySelector("button")?.focus(), []);
   const { name } = line;
@@ -125,10 +153,18 @@ function Actions({ chat, line, act }: { chat: Chat; line: Line; act: (done: Prom
       </button>
       {!line.local && (
         <>
-          <button type="button" class="quiet" onClick={() => act(chat.mute(line), { text: t("muted", { name }), restrained: line })}>
+          <button
+            type="button"
+            class="quiet"
+            onClick={() => act(chat.mute(line), { text: t("muted", { name }), restrained: line })}
+          >
             {t("mute")}
           </button>
-          <button type="button" class="quiet" onClick={() => act(chat.ban(line), { text: t("banned", { name }), restrained: line })}>
+          <button
+            type="button"
+            class="quiet"
+            onClick={() => act(chat.ban(line), { text: t("banned", { name }), restrained: line })}
+          >
             {t("ban")}
           </button>
         </>

@@ -21,7 +21,9 @@ const HEARTS_MAX = 12;
 export function ChatPanel({ chat }: { chat: Chat }): JSX.Element {
   useLayoutEffect(() => addStyle(css), []);
   const [wasNameless] = useState(chat.name === "");
-  const closed = { banned: t("youAreBanned"), refused: t("chatRefused"), joining: undefined, joined: undefined }[chat.presence];
+  const closed = { banned: t("youAreBanned"), refused: t("chatRefused"), joining: undefined, joined: undefined }[
+    chat.presence
+  ];
 
   return (
     <section class="talk" aria-label={t("chat")}>
@@ -31,7 +33,8 @@ export function ChatPanel({ chat }: { chat: Chat }): JSX.Element {
           {closed}
         </p>
       )}
-      {closed === undefined && (chat.name === "" ? <NameForm chat={chat} /> : <MessageForm chat={chat} takesFocus={wasNameless} />)}
+      {closed === undefined &&
+        (chat.name === "" ? <NameForm chat={chat} /> : <MessageForm chat={chat} takesFocus={wasNameless} />)}
     </section>
   );
 }
@@ -42,7 +45,8 @@ export function ChatButtons({ chat, canAsk }: { chat: Chat; canAsk: boolean }): 
 
   const like = (): void => {
     chat.like();
-    if (!matchMedia("(prefers-reduced-motion: reduce)").matches) setHearts([...hearts.slice(1 - HEARTS_MAX), Math.random()]);
+    if (!matchMedia("(prefers-reduced-motion: reduce)").matches)
+      setHearts([...hearts.slice(1 - HEARTS_MAX), Math.random()]);
   };
   const ask = (): void => {
     chat.ask();
@@ -78,7 +82,16 @@ function NameForm({ chat }: { chat: Chat }): JSX.Element {
 
   return (
     <form class="chat-form talk-name" onSubmit={submit}>
-      <input ref={field} type="text" autocomplete="name" maxLength={NAME_BYTES_MAX} required placeholder={t("yourName")} aria-label={t("yourName")} dir="auto" />
+      <input
+        ref={field}
+        type="text"
+        autocomplete="name"
+        maxLength={NAME_BYTES_MAX}
+        required
+        placeholder={t("yourName")}
+        aria-label={t("yourName")}
+        dir="auto"
+      />
       <button type="submit" class="primary">
         {t("joinChat")}
       </button>
@@ -121,7 +134,15 @@ function MessageForm({ chat, takesFocus }: { chat: Chat; takesFocus: boolean }):
         </p>
       )}
       <form class="chat-form" onSubmit={(event) => void submit(event)}>
-        <textarea ref={field} rows={1} maxLength={MESSAGE_CHARS_MAX} placeholder={t("message")} aria-label={t("message")} dir="auto" onKeyDown={onKeyDown} />
+        <textarea
+          ref={field}
+          rows={1}
+          maxLength={MESSAGE_CHARS_MAX}
+          placeholder={t("message")}
+          aria-label={t("message")}
+          dir="auto"
+          onKeyDown={onKeyDown}
+        />
         <button type="submit" class="primary square" data-icon="send" aria-label={t("send")} title={t("send")}>
           <Icon name="send" />
         </button>

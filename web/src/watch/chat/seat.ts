@@ -100,7 +100,9 @@ export class Seat {
   /** Makes an invitation into what opens the call. Undefined: it is refused. */
   async accept(invitation: string): Promise<Ticket | undefined> {
     const path = `/v1/rooms/${encodeURIComponent(this.room)}/invitations/accept`;
-    const admission = await unlessRefused(new Api(this.pass?.token ?? "").ask<{ token: string }>("POST", path, { invitation }));
+    const admission = await unlessRefused(
+      new Api(this.pass?.token ?? "").ask<{ token: string }>("POST", path, { invitation }),
+    );
     return admission && pastedTicket(admission.token);
   }
 

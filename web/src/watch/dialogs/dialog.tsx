@@ -28,7 +28,13 @@ export function Dialog({ title, class: extra = "", close, children }: Props): JS
     <dialog class={`watch-dialog ${extra}`} aria-label={title} ref={dialog} onClose={close}>
       <div class="watch-dialog-head">
         <h2>{title}</h2>
-        <button type="button" class="plain" aria-label={t("close")} title={t("close")} onClick={() => dialog.current?.close()}>
+        <button
+          type="button"
+          class="plain"
+          aria-label={t("close")}
+          title={t("close")}
+          onClick={() => dialog.current?.close()}
+        >
           <Icon name="close" />
         </button>
       </div>

@@ -45,13 +45,30 @@ export function Edit({ place, card, token, saved, close }: Props): JSX.Element {
         }}
       >
         <Field label={t("title")}>
-          <input name="title" type="text" dir="auto" value={title} onInput={({ currentTarget }) => setTitle(currentTarget.value)} />
+          <input
+            name="title"
+            type="text"
+            dir="auto"
+            value={title}
+            onInput={({ currentTarget }) => setTitle(currentTarget.value)}
+          />
         </Field>
         <Field label={t("description")}>
-          <textarea name="description" rows={3} dir="auto" value={description} onInput={({ currentTarget }) => setDescription(currentTarget.value)} />
+          <textarea
+            name="description"
+            rows={3}
+            dir="auto"
+            value={description}
+            onInput={({ currentTarget }) => setDescription(currentTarget.value)}
+          />
         </Field>
         <Field label={t("startsAt")}>
-          <input name="start" type="datetime-local" value={start} onInput={({ currentTarget }) => setStart(currentTarget.value)} />
+          <input
+            name="start"
+            type="datetime-local"
+            value={start}
+            onInput={({ currentTarget }) => setStart(currentTarget.value)}
+          />
         </Field>
         <Switch label={t("chat")} note={t("chatNote")} isOn={chat} set={setChat} />
         <ProblemBox problem={problem} />

@@ -24,15 +24,33 @@ export function Settings({ playback, close }: { playback: Playback; close: () =>
     playback.setSharpened(isOn);
   };
   const chooseWay = (value: string): void => player.choose(WAYS.find((way) => way === value));
-  const automatic = state.kind === "playing" && player.chosen === undefined ? t("autoBy", { protocol: WAY_NAMES[state.way] }) : t("auto");
+  const automatic =
+    state.kind === "playing" && player.chosen === undefined
+      ? t("autoBy", { protocol: WAY_NAMES[state.way] })
+      : t("auto");
 
   return (
     <Dialog title={t("settings")} class="watch-settings" close={close}>
       <Qualities playback={playback} />
-      <Switch label={t("captions")} note={t("captionsNote")} isOn={playback.hasCaptions} set={(isOn) => playback.setCaptions(isOn)} />
-      <Switch label={t("sharpen")} note={cannotSharpen ? t("cannotSharpen") : t("sharpenNote")} isOn={playback.isSharpened} set={sharpen} />
+      <Switch
+        label={t("captions")}
+        note={t("captionsNote")}
+        isOn={playback.hasCaptions}
+        set={(isOn) => playback.setCaptions(isOn)}
+      />
+      <Switch
+        label={t("sharpen")}
+        note={cannotSharpen ? t("cannotSharpen") : t("sharpenNote")}
+        isOn={playback.isSharpened}
+        set={sharpen}
+      />
       <Field label={t("playBy")}>
-        <select name="way" disabled={past.isOpen || player.quality !== "source"} value={player.chosen ?? ""} onChange={({ currentTarget }) => chooseWay(currentTarget.value)}>
+        <select
+          name="way"
+          disabled={past.isOpen || player.quality !== "source"}
+          value={player.chosen ?? ""}
+          onChange={({ currentTarget }) => chooseWay(currentTarget.value)}
+        >
           <option value="">{automatic}</option>
           {WAYS.map((way) => (
             <option key={way} value={way}>
@@ -63,11 +81,18 @@ function Qualities({ playback: { player, past, place } }: { playback: Playback }
     if (quality === "source") return source === undefined ? t("original") : t("originalAt", { height: String(source) });
     return quality === "auto" ? t("adaptive") : `${quality}p`;
   };
-  const choose = (value: string): void => player.chooseQuality(qualities.find((quality) => String(quality) === value) ?? "source");
+  const choose = (value: string): void =>
+    player.chooseQuality(qualities.find((quality) => String(quality) === value) ?? "source");
 
   return (
     <Field label={t("quality")}>
-      <select name="quality" disabled={past.isOpen} aria-busy={offer === undefined} value={String(player.quality)} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+      <select
+        name="quality"
+        disabled={past.isOpen}
+        aria-busy={offer === undefined}
+        value={String(player.quality)}
+        onChange={({ currentTarget }) => choose(currentTarget.value)}
+      >
         {qualities.map((quality) => (
           <option key={quality} value={String(quality)}>
             {nameOf(quality)}

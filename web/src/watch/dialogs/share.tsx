@@ -30,16 +30,39 @@ export function Share({ place, title, close }: { place: Place; title: string; cl
   );
 }
 
-function Copyable({ name, label, action, text }: { name: string; label: string; action: string; text: string }): JSX.Element {
+function Copyable({
+  name,
+  label,
+  action,
+  text,
+}: {
+  name: string;
+  label: string;
+  action: string;
+  text: string;
+}): JSX.Element {
   const [outcome, setOutcome] = useState<string>();
   const copyIt = async (): Promise<void> => setOutcome((await copy(text)) ? t("copied") : t("notCopied"));
 
   return (
     <div class="watch-copyable">
       <Field label={label}>
-        <input name={name} type="text" readOnly dir="ltr" value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+        <input
+          name={name}
+          type="text"
+          readOnly
+          dir="ltr"
+          value={text}
+          onFocus={({ currentTarget }) => currentTarget.select()}
+        />
       </Field>
-      <button type="button" class="quiet" aria-live="polite" onClick={() => void copyIt()} onBlur={() => setOutcome(undefined)}>
+      <button
+        type="button"
+        class="quiet"
+        aria-live="polite"
+        onClick={() => void copyIt()}
+        onBlur={() => setOutcome(undefined)}
+      >
         {outcome ?? action}
       </button>
     </div>
@@ -54,12 +77,20 @@ function QrCode({ text }: { text: string }): JSX.Element {
     code.make();
 
     const places = [...Array(code.getModuleCount()).keys()];
-    const squares = places.flatMap((row) => places.filter((column) => code.isDark(row, column)).map((column) => `M${column} ${row}h1v1h-1z`));
+    const squares = places.flatMap((row) =>
+      places.filter((column) => code.isDark(row, column)).map((column) => `M${column} ${row}h1v1h-1z`),
+    );
     return { size: places.length + 2 * QUIET_ZONE, path: squares.join("") };
   }, [text]);
 
   return (
-    <svg class="watch-qr" role="img" aria-label={t("qrCode")} viewBox={`${-QUIET_ZONE} ${-QUIET_ZONE} ${size} ${size}`} shape-rendering="crispEdges">
+    <svg
+      class="watch-qr"
+      role="img"
+      aria-label={t("qrCode")}
+      viewBox={`${-QUIET_ZONE} ${-QUIET_ZONE} ${size} ${size}`}
+      shape-rendering="crispEdges"
+    >
       <path d={path} fill="#000" />
     </svg>
   );

@@ -40,7 +40,8 @@ export const words: Translation<typeof en> = {
   logOut: "Abmelden",
   logOutDevice: "{name} abmelden",
   yourData: "Ihre Daten",
-  exportHint: "Einmal am Tag können Sie eine ZIP-Datei mit Ihrem Profil, Ihren Kontakten, Nachrichten, Dateien und Anrufen erhalten.",
+  exportHint:
+    "Einmal am Tag können Sie eine ZIP-Datei mit Ihrem Profil, Ihren Kontakten, Nachrichten, Dateien und Anrufen erhalten.",
   startExport: "Kopie anfordern",
   exportPreparing: "Ihre Kopie wird vorbereitet. Sie können gehen und sie später erneut anfordern.",
   exportReady: "Ihre Kopie ist fertig und bleibt bis {time} verfügbar.",
@@ -48,7 +49,8 @@ export const words: Translation<typeof en> = {
   downloadExport: "ZIP-Datei herunterladen",
   account: "Konto",
   deleteAccount: "Konto löschen",
-  deletionWarning: "Das lässt sich nicht rückgängig machen. Ihr Profil, Ihre Freunde und Mitgliedschaften werden gelöscht, und niemand kann Ihren Benutzernamen wieder verwenden. Andere behalten die Nachrichten, die Sie ihnen gesendet haben.",
+  deletionWarning:
+    "Das lässt sich nicht rückgängig machen. Ihr Profil, Ihre Freunde und Mitgliedschaften werden gelöscht, und niemand kann Ihren Benutzernamen wieder verwenden. Andere behalten die Nachrichten, die Sie ihnen gesendet haben.",
   typeUserName: "Geben Sie zur Bestätigung {user} ein",
   alsoErase: "Auch alle meine Nachrichten für alle löschen",
   notYourUserName: "Das ist nicht Ihr Benutzername.",
@@ -82,7 +84,8 @@ export const words: Translation<typeof en> = {
   chooseUserName: "Benutzernamen wählen",
   chooseUserNameHint: "Diese Nummer hat noch kein Konto. Andere finden Sie unter diesem Namen.",
   notifications: "Benachrichtigungen",
-  notify_unsupported: "Dieser Browser kann sie hier nicht anzeigen. Sie brauchen HTTPS und auf dem iPhone diese Seite auf dem Home-Bildschirm.",
+  notify_unsupported:
+    "Dieser Browser kann sie hier nicht anzeigen. Sie brauchen HTTPS und auf dem iPhone diese Seite auf dem Home-Bildschirm.",
   notify_blocked: "In diesem Browser blockiert. Erlauben Sie sie in den Einstellungen für diese Website.",
   notify_off: "In diesem Browser aus.",
   notify_starting: "Wird eingeschaltet…",

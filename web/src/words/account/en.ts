@@ -45,7 +45,8 @@ export const en = {
   downloadExport: "Download the ZIP file",
   account: "Account",
   deleteAccount: "Delete account",
-  deletionWarning: "This cannot be undone. Your profile, friends and memberships are deleted, and nobody can use your user name again. Others keep the messages that you sent them.",
+  deletionWarning:
+    "This cannot be undone. Your profile, friends and memberships are deleted, and nobody can use your user name again. Others keep the messages that you sent them.",
   typeUserName: "Type {user} to confirm",
   alsoErase: "Also erase all my messages, for everyone",
   notYourUserName: "That is not your user name.",
@@ -79,7 +80,8 @@ export const en = {
   chooseUserName: "Choose a user name",
   chooseUserNameHint: "This number has no account yet. Others will find you by this name.",
   notifications: "Notifications",
-  notify_unsupported: "This browser cannot show them here. They need HTTPS and, on an iPhone, this page on the home screen.",
+  notify_unsupported:
+    "This browser cannot show them here. They need HTTPS and, on an iPhone, this page on the home screen.",
   notify_blocked: "Blocked in this browser. Allow them in its settings for this site.",
   notify_off: "Off in this browser.",
   notify_starting: "Turning on…",

@@ -48,7 +48,8 @@ export const words: Translation<typeof en> = {
   downloadExport: "Descargar el archivo ZIP",
   account: "Cuenta",
   deleteAccount: "Eliminar cuenta",
-  deletionWarning: "No se puede deshacer. Se eliminan tu perfil, tus amigos y tu pertenencia a grupos, y nadie podrá volver a usar tu nombre de usuario. Los demás conservan los mensajes que les enviaste.",
+  deletionWarning:
+    "No se puede deshacer. Se eliminan tu perfil, tus amigos y tu pertenencia a grupos, y nadie podrá volver a usar tu nombre de usuario. Los demás conservan los mensajes que les enviaste.",
   typeUserName: "Escribe {user} para confirmar",
   alsoErase: "Borrar también todos mis mensajes, para todos",
   notYourUserName: "Ese no es tu nombre de usuario.",
@@ -82,7 +83,8 @@ export const words: Translation<typeof en> = {
   chooseUserName: "Elige un nombre de usuario",
   chooseUserNameHint: "Este número aún no tiene cuenta. Los demás te encontrarán por este nombre.",
   notifications: "Notificaciones",
-  notify_unsupported: "Este navegador no puede mostrarlas aquí. Necesitan HTTPS y, en un iPhone, esta página en la pantalla de inicio.",
+  notify_unsupported:
+    "Este navegador no puede mostrarlas aquí. Necesitan HTTPS y, en un iPhone, esta página en la pantalla de inicio.",
   notify_blocked: "Bloqueadas en este navegador. Permítelas en sus ajustes para este sitio.",
   notify_off: "Desactivadas en este navegador.",
   notify_starting: "Activando…",

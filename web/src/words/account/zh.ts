@@ -48,7 +48,8 @@ export const words: Translation<typeof en> = {
   downloadExport: "下载 ZIP 文件",
   account: "账号",
   deleteAccount: "注销账号",
-  deletionWarning: "此操作无法撤销。你的资料、好友和群成员身份将被删除，你的用户名不能再被使用。他人会保留你发给他们的消息。",
+  deletionWarning:
+    "此操作无法撤销。你的资料、好友和群成员身份将被删除，你的用户名不能再被使用。他人会保留你发给他们的消息。",
   typeUserName: "输入 {user} 以确认",
   alsoErase: "同时为所有人清除我的全部消息",
   notYourUserName: "这不是你的用户名。",

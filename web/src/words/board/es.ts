@@ -53,5 +53,9 @@ export const words: Translation<typeof en> = {
   viewOnly: "Un anfitrión puede dejarte dibujar.",
   notPermitted: "Un anfitrión tiene que permitir esto en la pizarra.",
   full: "La pizarra está llena. Borra algo o elimina una página.",
-  elements: { one: "{count} dibujo en esta página", many: "{count} de dibujos en esta página", other: "{count} dibujos en esta página" },
+  elements: {
+    one: "{count} dibujo en esta página",
+    many: "{count} de dibujos en esta página",
+    other: "{count} dibujos en esta página",
+  },
 };

@@ -20,7 +20,8 @@ export const words: Translation<typeof en> = {
   up: "يعمل",
   down: "متوقف",
   notFromHere: "يعمل، لكن ليس من هنا",
-  notFromHereAdvice: "لا يصل هذا المتصفح إلى كل العقد العاملة، لذا في الجداول نقص. اضبط cluster.http على عنوان كل عقدة للمتصفحات.",
+  notFromHereAdvice:
+    "لا يصل هذا المتصفح إلى كل العقد العاملة، لذا في الجداول نقص. اضبط cluster.http على عنوان كل عقدة للمتصفحات.",
   notReachable: "غير متاح",
   lastChange: "آخر تغيير",
   lastChangeHint: "رقم أحدث تغيير طبّقته العقدة",

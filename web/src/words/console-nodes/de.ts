@@ -9,7 +9,8 @@ export const words: Translation<typeof en> = {
   noNodes: "Keine Knoten.",
   node: "Knoten",
   role: "Rolle",
-  roleHint: "Eine Änderung ist gespeichert, wenn die Mehrheit der Stimmberechtigten sie hat; Lernende folgen nur, und eine Reserve übernimmt eine frei werdende Stimme",
+  roleHint:
+    "Eine Änderung ist gespeichert, wenn die Mehrheit der Stimmberechtigten sie hat; Lernende folgen nur, und eine Reserve übernimmt eine frei werdende Stimme",
   leader: "Leader",
   voter: "stimmberechtigt",
   learner: "lernend",
@@ -20,7 +21,8 @@ export const words: Translation<typeof en> = {
   up: "in Betrieb",
   down: "gestört",
   notFromHere: "in Betrieb, nicht von hier",
-  notFromHereAdvice: "Dieser Browser erreicht nicht jeden laufenden Knoten, daher haben die Tabellen Lücken. Setzen Sie cluster.http auf die Adresse des Knotens für Browser.",
+  notFromHereAdvice:
+    "Dieser Browser erreicht nicht jeden laufenden Knoten, daher haben die Tabellen Lücken. Setzen Sie cluster.http auf die Adresse des Knotens für Browser.",
   notReachable: "nicht erreichbar",
   lastChange: "Letzte Änderung",
   lastChangeHint: "Die Nummer der neuesten Änderung, die der Knoten angewendet hat",

@@ -6,7 +6,8 @@ export const en = {
   noNodes: "No nodes.",
   node: "Node",
   role: "Role",
-  roleHint: "A change is saved when most voters have it; learners only follow, and a standby takes a vote that becomes free",
+  roleHint:
+    "A change is saved when most voters have it; learners only follow, and a standby takes a vote that becomes free",
   leader: "leader",
   voter: "voter",
   learner: "learner",
@@ -17,7 +18,8 @@ export const en = {
   up: "up",
   down: "down",
   notFromHere: "up, not from here",
-  notFromHereAdvice: "This browser does not reach every node that is up, so the tables have gaps. Set cluster.http to each node’s address for browsers.",
+  notFromHereAdvice:
+    "This browser does not reach every node that is up, so the tables have gaps. Set cluster.http to each node’s address for browsers.",
   notReachable: "not reachable",
   lastChange: "Last change",
   lastChangeHint: "The number of the newest change that the node has applied",

@@ -9,7 +9,8 @@ export const words: Translation<typeof en> = {
   noNodes: "No hay nodos.",
   node: "Nodo",
   role: "Función",
-  roleHint: "Un cambio se guarda cuando lo tiene la mayoría de los votantes; los aprendices solo siguen, y un suplente toma el voto que quede libre",
+  roleHint:
+    "Un cambio se guarda cuando lo tiene la mayoría de los votantes; los aprendices solo siguen, y un suplente toma el voto que quede libre",
   leader: "líder",
   voter: "votante",
   learner: "aprendiz",
@@ -20,7 +21,8 @@ export const words: Translation<typeof en> = {
   up: "activo",
   down: "caído",
   notFromHere: "activo, no desde aquí",
-  notFromHereAdvice: "Este navegador no llega a todos los nodos activos, así que faltan datos en las tablas. Pon en cluster.http la dirección de cada nodo para navegadores.",
+  notFromHereAdvice:
+    "Este navegador no llega a todos los nodos activos, así que faltan datos en las tablas. Pon en cluster.http la dirección de cada nodo para navegadores.",
   notReachable: "no responde",
   lastChange: "Último cambio",
   lastChangeHint: "El número del último cambio que aplicó el nodo",

@@ -125,7 +125,8 @@ export const words: Translation<typeof en> = {
   removalBegun: "Die Nachrichten werden im Hintergrund gelöscht.",
   erasePerson: "Person löschen",
   reallyErase: "Wirklich endgültig löschen?",
-  eraseHint: "Beim Löschen der Nachrichten bleibt das Konto. Das Löschen der Person beendet es, samt Nachrichten, Dateien und Anrufen.",
+  eraseHint:
+    "Beim Löschen der Nachrichten bleibt das Konto. Das Löschen der Person beendet es, samt Nachrichten, Dateien und Anrufen.",
   isErasing: "Die Person wird gelöscht.",
   isErased: "Gelöscht: {time}. Diese Knoten müssen ihre Dateien noch bereinigen: {nodes}.",
   isPurged: "Gelöscht und aus den Dateien aller Knoten entfernt: {time}.",
@@ -160,7 +161,8 @@ export const words: Translation<typeof en> = {
   alarm: "Alarm",
   rejected: "Zurückgewiesen",
   noPushSender: "Kein Knoten sendet: Kein Ziel ist angemeldet.",
-  pushSender: "Knoten {node} sendet und zählt seit {time}. Wartende Unterhaltungen: {rounds}. Ziele vor einem neuen Versuch: {retries}.",
+  pushSender:
+    "Knoten {node} sendet und zählt seit {time}. Wartende Unterhaltungen: {rounds}. Ziele vor einem neuen Versuch: {retries}.",
   usersDevices: "Geräte eines Nutzers",
   userWithTargets: "Nutzer mit Push-Zielen",
   pushTargets: "Push-Ziele",
@@ -181,7 +183,10 @@ export const words: Translation<typeof en> = {
 
   // Files
   storage: "Speicher",
-  fileUsage: { one: "{size} in 1 Datei. Unvollständige Uploads: {uploads}.", other: "{size} in {count} Dateien. Unvollständige Uploads: {uploads}." },
+  fileUsage: {
+    one: "{size} in 1 Datei. Unvollständige Uploads: {uploads}.",
+    other: "{size} in {count} Dateien. Unvollständige Uploads: {uploads}.",
+  },
   filesToDisks: "Neue Dateien kommen auf die Platten der Knoten.",
   filesToBucket: "Neue Dateien kommen nach {bucket}.",
   uploadsOff: "Uploads sind ausgeschaltet.",

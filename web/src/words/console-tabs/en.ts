@@ -122,7 +122,8 @@ export const en = {
   removalBegun: "The messages are being deleted in the background.",
   erasePerson: "Erase person",
   reallyErase: "Really erase for good?",
-  eraseHint: "Deleting the messages leaves the account. Erasing the person ends it, with their messages, files and calls.",
+  eraseHint:
+    "Deleting the messages leaves the account. Erasing the person ends it, with their messages, files and calls.",
   isErasing: "The person is being erased.",
   isErased: "Erased: {time}. These nodes have yet to purge their files: {nodes}.",
   isPurged: "Erased, and purged from the files of all nodes: {time}.",
@@ -157,7 +158,8 @@ export const en = {
   alarm: "Alarm",
   rejected: "Rejected",
   noPushSender: "No node sends: no target is registered.",
-  pushSender: "Node {node} sends, and counts since {time}. Conversations waiting: {rounds}. Targets waiting for a retry: {retries}.",
+  pushSender:
+    "Node {node} sends, and counts since {time}. Conversations waiting: {rounds}. Targets waiting for a retry: {retries}.",
   usersDevices: "A user's devices",
   userWithTargets: "User with push targets",
   pushTargets: "Push targets",
@@ -178,7 +180,10 @@ export const en = {
 
   // Files
   storage: "Storage",
-  fileUsage: { one: "{size} in 1 file. Incomplete uploads: {uploads}.", other: "{size} in {count} files. Incomplete uploads: {uploads}." },
+  fileUsage: {
+    one: "{size} in 1 file. Incomplete uploads: {uploads}.",
+    other: "{size} in {count} files. Incomplete uploads: {uploads}.",
+  },
   filesToDisks: "New files go to the nodes' disks.",
   filesToBucket: "New files go to {bucket}.",
   uploadsOff: "Uploads are switched off.",

@@ -125,7 +125,8 @@ export const words: Translation<typeof en> = {
   removalBegun: "Los mensajes se están eliminando en segundo plano.",
   erasePerson: "Borrar a la persona",
   reallyErase: "¿Borrar definitivamente?",
-  eraseHint: "Eliminar los mensajes conserva la cuenta. Borrar a la persona la elimina, con sus mensajes, archivos y llamadas.",
+  eraseHint:
+    "Eliminar los mensajes conserva la cuenta. Borrar a la persona la elimina, con sus mensajes, archivos y llamadas.",
   isErasing: "Se está borrando a la persona.",
   isErased: "Borrada: {time}. Estos nodos aún deben purgar sus archivos: {nodes}.",
   isPurged: "Borrada y purgada de los archivos de todos los nodos: {time}.",
@@ -160,7 +161,8 @@ export const words: Translation<typeof en> = {
   alarm: "Alarma",
   rejected: "Denegados",
   noPushSender: "Ningún nodo envía: no hay destinos registrados.",
-  pushSender: "El nodo {node} envía y cuenta desde {time}. Conversaciones en espera: {rounds}. Destinos que esperan un reintento: {retries}.",
+  pushSender:
+    "El nodo {node} envía y cuenta desde {time}. Conversaciones en espera: {rounds}. Destinos que esperan un reintento: {retries}.",
   usersDevices: "Dispositivos de un usuario",
   userWithTargets: "Usuario con destinos push",
   pushTargets: "Destinos push",
@@ -181,7 +183,10 @@ export const words: Translation<typeof en> = {
 
   // Files
   storage: "Almacenamiento",
-  fileUsage: { one: "{size} en 1 archivo. Subidas incompletas: {uploads}.", other: "{size} en {count} archivos. Subidas incompletas: {uploads}." },
+  fileUsage: {
+    one: "{size} en 1 archivo. Subidas incompletas: {uploads}.",
+    other: "{size} en {count} archivos. Subidas incompletas: {uploads}.",
+  },
   filesToDisks: "Los archivos nuevos van a los discos de los nodos.",
   filesToBucket: "Los archivos nuevos van a {bucket}.",
   uploadsOff: "Las subidas están desactivadas.",

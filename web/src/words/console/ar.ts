@@ -36,8 +36,20 @@ export const words: Translation<typeof en> = {
   actions: "الإجراءات",
   top: "الأعلى {value}",
   range: "المدة الزمنية",
-  lastMinutes: { one: "آخر دقيقة", two: "آخر دقيقتين", few: "آخر {count} دقائق", many: "آخر {count} دقيقة", other: "آخر {count} دقيقة" },
-  lastHours: { one: "آخر ساعة", two: "آخر ساعتين", few: "آخر {count} ساعات", many: "آخر {count} ساعة", other: "آخر {count} ساعة" },
+  lastMinutes: {
+    one: "آخر دقيقة",
+    two: "آخر دقيقتين",
+    few: "آخر {count} دقائق",
+    many: "آخر {count} دقيقة",
+    other: "آخر {count} دقيقة",
+  },
+  lastHours: {
+    one: "آخر ساعة",
+    two: "آخر ساعتين",
+    few: "آخر {count} ساعات",
+    many: "آخر {count} ساعة",
+    other: "آخر {count} ساعة",
+  },
   earlier: "سابقًا",
 
   leader: "القائد",

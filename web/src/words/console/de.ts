@@ -59,7 +59,8 @@ export const words: Translation<typeof en> = {
   unreachable: "Knoten {node} ist nicht erreichbar.",
   unreachableAction: "Prüfen Sie sein Log und sein Netz, oder starten Sie ihn neu.",
   noSpareVoter: "Fällt noch ein stimmberechtigter Knoten aus, kann nichts gespeichert werden.",
-  noSpareVoterAction: "Halten Sie keinen weiteren Knoten an, bis die fehlenden zurück sind oder ein neuer beigetreten ist.",
+  noSpareVoterAction:
+    "Halten Sie keinen weiteren Knoten an, bis die fehlenden zurück sind oder ein neuer beigetreten ist.",
   silent: "Knoten {node} meldet seinen Zustand nicht.",
   silentAction: "Er ist überlastet oder hat ein älteres Programm. Prüfen Sie sein Log.",
   draining: "Knoten {node} wird angehalten und nimmt keine neuen Anrufe an.",
@@ -74,7 +75,8 @@ export const words: Translation<typeof en> = {
   dataFaultAction: "Die Schritte stehen im Handbuch auf der Seite „On call“.",
   diskFull: "Die Platte von Knoten {node} ist fast voll: {free} frei.",
   diskFilling: "Die Platte von Knoten {node} füllt sich: {free} frei.",
-  diskAction: "Schaffen Sie Platz oder vergrößern Sie die Platte. Sind die Platten voll, werden neue Nachrichten abgelehnt.",
+  diskAction:
+    "Schaffen Sie Platz oder vergrößern Sie die Platte. Sind die Platten voll, werden neue Nachrichten abgelehnt.",
   filesExhausted: "Knoten {node} ist nahe an seiner Grenze für offene Dateien.",
   filesExhaustedAction: "Erhöhen Sie die Grenze, oder fügen Sie einen Knoten hinzu.",
   certificateMissing: "Knoten {node} hat noch kein Zertifikat.",
@@ -91,7 +93,8 @@ export const words: Translation<typeof en> = {
   configurationAction: "Korrigieren Sie sie bei Bedarf, und laden oder starten Sie den Knoten neu.",
   noticeAction: "Bleibt es so, prüfen Sie „stoa cluster status“ und die Logs.",
 
-  noFigures: "Für diese Zeit gibt es keine Zahlen. Ein laufender Knoten misst alle zehn Sekunden und behält sie einen Tag.",
+  noFigures:
+    "Für diese Zeit gibt es keine Zahlen. Ein laufender Knoten misst alle zehn Sekunden und behält sie einen Tag.",
   nodeSilent: "Knoten {node} antwortet nicht",
   nodeSilentSince: "Knoten {node} antwortet nicht; Zahlen bis {time}",
   perMinute: "{value}/min",

@@ -84,11 +84,15 @@ export const en = {
   objectsUnavailableAction: "Start the nodes that have them.",
   objectsLackCopies: "Stored files that lack a copy: {count}.",
   objectsLackCopiesAction: "Stop or erase no other node until they have it.",
-  configuration: { one: "Configuration of node {nodes}: {warning}", other: "Configuration of nodes {nodes}: {warning}" },
+  configuration: {
+    one: "Configuration of node {nodes}: {warning}",
+    other: "Configuration of nodes {nodes}: {warning}",
+  },
   configurationAction: "Correct it if needed, then reload or restart the node.",
   noticeAction: "If this stays, look at “stoa cluster status” and the logs.",
 
-  noFigures: "There are no figures of this time. A running node takes them every ten seconds, and keeps them for a day.",
+  noFigures:
+    "There are no figures of this time. A running node takes them every ten seconds, and keeps them for a day.",
   nodeSilent: "Node {node} does not answer",
   nodeSilentSince: "Node {node} does not answer; figures until {time}",
   perMinute: "{value}/min",

@@ -87,7 +87,10 @@ export const words: Translation<typeof en> = {
   objectsUnavailableAction: "Inicia los nodos que los tienen.",
   objectsLackCopies: "Archivos a los que les falta una copia: {count}.",
   objectsLackCopiesAction: "No detengas ni borres otro nodo hasta que la tengan.",
-  configuration: { one: "Configuración del nodo {nodes}: {warning}", other: "Configuración de los nodos {nodes}: {warning}" },
+  configuration: {
+    one: "Configuración del nodo {nodes}: {warning}",
+    other: "Configuración de los nodos {nodes}: {warning}",
+  },
   configurationAction: "Corrígela si hace falta y recarga o reinicia el nodo.",
   noticeAction: "Si sigue así, revisa «stoa cluster status» y los registros.",
 

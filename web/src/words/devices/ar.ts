@@ -28,7 +28,8 @@ export const words: Translation<typeof en> = {
   noDevices: "لا يوفّر هذا المتصفح كاميرا أو ميكروفونًا.",
   noDevicesAdvice: "ما زال بإمكانك المشاهدة والاستماع والدردشة.",
   insecure: "تحتاج الكاميرا والميكروفون إلى عنوان آمن.",
-  insecureAdvice: "افتح هذه الصفحة عبر https، أو من الجهاز نفسه عبر http://localhost. ما زال بإمكانك المشاهدة والاستماع والدردشة.",
+  insecureAdvice:
+    "افتح هذه الصفحة عبر https، أو من الجهاز نفسه عبر http://localhost. ما زال بإمكانك المشاهدة والاستماع والدردشة.",
   systemDefault: "الإعداد الافتراضي للنظام",
   tokenRefused: "رفض الخادم إصدار رمز.",
   httpStatus: "ردّ بحالة HTTP {status}.",

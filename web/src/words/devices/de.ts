@@ -28,7 +28,8 @@ export const words: Translation<typeof en> = {
   noDevices: "Dieser Browser bietet weder Kamera noch Mikrofon an.",
   noDevicesAdvice: "Sie können trotzdem zusehen, zuhören und chatten.",
   insecure: "Kamera und Mikrofon brauchen eine sichere Adresse.",
-  insecureAdvice: "Öffnen Sie diese Seite über https oder auf dem Rechner selbst als http://localhost. Sie können trotzdem zusehen, zuhören und chatten.",
+  insecureAdvice:
+    "Öffnen Sie diese Seite über https oder auf dem Rechner selbst als http://localhost. Sie können trotzdem zusehen, zuhören und chatten.",
   systemDefault: "Systemstandard",
   tokenRefused: "Der Server hat kein Token ausgestellt.",
   httpStatus: "Er hat mit dem HTTP-Status {status} geantwortet.",

@@ -25,7 +25,8 @@ export const en = {
   noDevices: "This browser offers no camera or microphone.",
   noDevicesAdvice: "You can still watch, listen and chat.",
   insecure: "Camera and microphone need a secure address.",
-  insecureAdvice: "Open this page over https, or on the machine itself as http://localhost. You can still watch, listen and chat.",
+  insecureAdvice:
+    "Open this page over https, or on the machine itself as http://localhost. You can still watch, listen and chat.",
   systemDefault: "System default",
   tokenRefused: "The server refused a token.",
   httpStatus: "It answered with HTTP status {status}.",

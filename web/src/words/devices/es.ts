@@ -28,7 +28,8 @@ export const words: Translation<typeof en> = {
   noDevices: "Este navegador no ofrece cámara ni micrófono.",
   noDevicesAdvice: "Aún puedes ver, escuchar y chatear.",
   insecure: "La cámara y el micrófono necesitan una dirección segura.",
-  insecureAdvice: "Abre esta página con https o, en la propia máquina, como http://localhost. Aún puedes ver, escuchar y chatear.",
+  insecureAdvice:
+    "Abre esta página con https o, en la propia máquina, como http://localhost. Aún puedes ver, escuchar y chatear.",
   systemDefault: "Predeterminado del sistema",
   tokenRefused: "El servidor no concedió un token.",
   httpStatus: "Respondió con el estado HTTP {status}.",

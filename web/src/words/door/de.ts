@@ -11,7 +11,8 @@ export const words: Translation<typeof en> = {
   validFor: "Gültig für",
   link: "Einladungslink",
   guestLinkNote: "Mit diesem Link kann jeder bis {date} beitreten.",
-  hostLinkNote: "Mit diesem Link kann jeder bis {date} als Host beitreten und andere einlassen, stummschalten und entfernen.",
+  hostLinkNote:
+    "Mit diesem Link kann jeder bis {date} als Host beitreten und andere einlassen, stummschalten und entfernen.",
   copy: "Link kopieren",
   copied: "Link kopiert.",
   notCopied: "Markieren und kopieren Sie den Link selbst.",

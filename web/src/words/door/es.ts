@@ -11,7 +11,8 @@ export const words: Translation<typeof en> = {
   validFor: "Válido durante",
   link: "Enlace de invitación",
   guestLinkNote: "Cualquiera con este enlace puede unirse hasta el {date}.",
-  hostLinkNote: "Cualquiera con este enlace puede unirse como anfitrión hasta el {date}, y admitir, silenciar y expulsar a otros.",
+  hostLinkNote:
+    "Cualquiera con este enlace puede unirse como anfitrión hasta el {date}, y admitir, silenciar y expulsar a otros.",
   copy: "Copiar enlace",
   copied: "Enlace copiado.",
   notCopied: "Selecciona el enlace y cópialo tú.",

@@ -39,7 +39,8 @@ export const words: Translation<typeof en> = {
   foundNodeLost: "Knoten {node} fiel aus oder wurde abgeschnitten; bemerkt wurde das um {from}. Betroffen: {name}.",
   foundBack: "{name} verlor um {from} die Verbindung und war um {to} zurück.",
   foundGone: "{name} verlor um {from} die Verbindung und kam nicht zurück.",
-  foundNeverConnected: "{name} bekam keine Medienverbindung und wurde um {from} getrennt. Meist liegt das an einer Firewall.",
+  foundNeverConnected:
+    "{name} bekam keine Medienverbindung und wurde um {from} getrennt. Meist liegt das an einer Firewall.",
   foundOther: "{name} hatte um {from} ein Problem: {kind}.",
   sessionsOf: "Sitzungen von {name}",
   joined: "Beigetreten",
@@ -57,7 +58,8 @@ export const words: Translation<typeof en> = {
   reasonMediaFailed: "Medienverbindung gescheitert",
   reasonNodeStopped: "Knoten wurde beendet",
   reasonNodeLost: "Knoten ausgefallen",
-  noSamples: "Es gibt keine Messwerte. Der erste kommt fünf bis fünfzehn Sekunden nach dem Aufbau der Medienverbindung.",
+  noSamples:
+    "Es gibt keine Messwerte. Der erste kommt fünf bis fünfzehn Sekunden nach dem Aufbau der Medienverbindung.",
   sent: "Gesendet",
   received: "Empfangen",
   loss: "Paketverlust",
@@ -66,5 +68,6 @@ export const words: Translation<typeof en> = {
   roundTripHint: "Die Zeit vom Knoten zu dieser Person und zurück.",
   bitrate: "Bitrate",
   frozen: "Standbild",
-  frozenHint: "Die Zeit, in der ein empfangenes Video mangels Bandbreite pausierte oder nach einem Verlust auf ein Schlüsselbild wartete.",
+  frozenHint:
+    "Die Zeit, in der ein empfangenes Video mangels Bandbreite pausierte oder nach einem Verlust auf ein Schlüsselbild wartete.",
 };

@@ -63,5 +63,6 @@ export const en = {
   roundTripHint: "The time from the node to this participant and back.",
   bitrate: "Bitrate",
   frozen: "Frozen video",
-  frozenHint: "The time in which a received video was paused for lack of bandwidth, or waited for a key frame after a loss.",
+  frozenHint:
+    "The time in which a received video was paused for lack of bandwidth, or waited for a key frame after a loss.",
 } as const;

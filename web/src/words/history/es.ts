@@ -39,7 +39,8 @@ export const words: Translation<typeof en> = {
   foundNodeLost: "El nodo {node} cayó o quedó aislado, lo que se detectó a las {from}. Eso interrumpió a {name}.",
   foundBack: "{name} perdió la conexión a las {from} y volvió a las {to}.",
   foundGone: "{name} perdió la conexión a las {from} y no volvió.",
-  foundNeverConnected: "{name} no logró una conexión de medios y se desconectó a las {from}. La causa habitual es un cortafuegos.",
+  foundNeverConnected:
+    "{name} no logró una conexión de medios y se desconectó a las {from}. La causa habitual es un cortafuegos.",
   foundOther: "{name} tuvo un problema a las {from}: {kind}.",
   sessionsOf: "Sesiones de {name}",
   joined: "Entrada",
@@ -66,5 +67,6 @@ export const words: Translation<typeof en> = {
   roundTripHint: "El tiempo del nodo a este participante y de vuelta.",
   bitrate: "Tasa de bits",
   frozen: "Vídeo congelado",
-  frozenHint: "El tiempo en que un vídeo recibido estuvo en pausa por falta de ancho de banda o esperó un fotograma clave tras una pérdida.",
+  frozenHint:
+    "El tiempo en que un vídeo recibido estuvo en pausa por falta de ancho de banda o esperó un fotograma clave tras una pérdida.",
 };

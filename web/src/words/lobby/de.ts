@@ -12,7 +12,8 @@ export const words: Translation<typeof en> = {
   guest: "Gast",
   room: "Raum",
   token: "Zugangstoken",
-  tokenNote: "Für diesen Server brauchen Sie eine Einladung. Öffnen Sie den Link, den Sie erhalten haben, oder fügen Sie hier ein Token ein.",
+  tokenNote:
+    "Für diesen Server brauchen Sie eine Einladung. Öffnen Sie den Link, den Sie erhalten haben, oder fügen Sie hier ein Token ein.",
   join: "Beitreten",
   joining: "Beitritt läuft…",
   preview: "Vorschau",

@@ -5,11 +5,29 @@ import type { en } from "./en";
 
 export const words: Translation<typeof en> = {
   joined: "انضم {name}",
-  manyJoined: { one: "انضم شخص واحد", two: "انضم شخصان", few: "انضم {count} أشخاص", many: "انضم {count} شخصًا", other: "انضم {count} شخص" },
+  manyJoined: {
+    one: "انضم شخص واحد",
+    two: "انضم شخصان",
+    few: "انضم {count} أشخاص",
+    many: "انضم {count} شخصًا",
+    other: "انضم {count} شخص",
+  },
   left: "غادر {name}",
-  manyLeft: { one: "غادر شخص واحد", two: "غادر شخصان", few: "غادر {count} أشخاص", many: "غادر {count} شخصًا", other: "غادر {count} شخص" },
+  manyLeft: {
+    one: "غادر شخص واحد",
+    two: "غادر شخصان",
+    few: "غادر {count} أشخاص",
+    many: "غادر {count} شخصًا",
+    other: "غادر {count} شخص",
+  },
   raised: "رفع {name} يده",
-  manyRaised: { one: "رفع شخص واحد يده", two: "رفع شخصان يديهما", few: "رفع {count} أشخاص أيديهم", many: "رفع {count} شخصًا أيديهم", other: "رفع {count} شخص أيديهم" },
+  manyRaised: {
+    one: "رفع شخص واحد يده",
+    two: "رفع شخصان يديهما",
+    few: "رفع {count} أشخاص أيديهم",
+    many: "رفع {count} شخصًا أيديهم",
+    other: "رفع {count} شخص أيديهم",
+  },
   youAreMuted: "صوتك مكتوم.",
   youAreMutedKeys: "صوتك مكتوم. اضغط M أو اضغط مطولًا على المسافة للتحدث.",
   hostMutedYou: "كتم المضيف صوتك.",
@@ -59,7 +77,8 @@ export const words: Translation<typeof en> = {
   decline: "رفض",
   declineName: "رفض {name}",
   viewerNamed: "المشاهد {name}",
-  streamExplained: "تُبث الغرفة في فيديو واحد يشاهده كل من لديه الرابط. ويقرأ المشاهدون أيضًا ما يُكتب في الدردشة أثناء البث، ويمكنهم الكتابة فيها.",
+  streamExplained:
+    "تُبث الغرفة في فيديو واحد يشاهده كل من لديه الرابط. ويقرأ المشاهدون أيضًا ما يُكتب في الدردشة أثناء البث، ويمكنهم الكتابة فيها.",
   stream_live: "يمكن المشاهدة الآن.",
   stream_interrupted: "انقطع البث، وسيعود تلقائيًا.",
   stream_starting: "جارٍ البدء…",

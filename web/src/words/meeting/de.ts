@@ -40,7 +40,8 @@ export const words: Translation<typeof en> = {
   holdToSpeak: "Zum Sprechen halten",
   record: "Aufzeichnen",
   recordQuestion: "Diesen Anruf aufzeichnen?",
-  recordText: "Alle im Anruf werden informiert. Die Aufzeichnung bleibt auf dem Server; Sie bekommen sie von dessen Betreiber.",
+  recordText:
+    "Alle im Anruf werden informiert. Die Aufzeichnung bleibt auf dem Server; Sie bekommen sie von dessen Betreiber.",
   recording: "Aufzeichnung",
   isRecorded: "Dieser Anruf wird aufgezeichnet.",
   stopRecording: "Aufzeichnung beenden",
@@ -59,7 +60,8 @@ export const words: Translation<typeof en> = {
   decline: "Ablehnen",
   declineName: "{name} ablehnen",
   viewerNamed: "Zuschauer {name}",
-  streamExplained: "Der Raum wird als ein Video gesendet, das alle mit dem Link sehen können. Zuschauer lesen auch, was während des Streams im Chat geschrieben wird, und können dort schreiben.",
+  streamExplained:
+    "Der Raum wird als ein Video gesendet, das alle mit dem Link sehen können. Zuschauer lesen auch, was während des Streams im Chat geschrieben wird, und können dort schreiben.",
   stream_live: "Man kann jetzt zusehen.",
   stream_interrupted: "Unterbrochen. Es geht von selbst weiter.",
   stream_starting: "Startet …",
@@ -71,7 +73,8 @@ export const words: Translation<typeof en> = {
   titleInVideo: "Titel im Video",
   otherPlatforms: "Auch an andere Plattformen senden",
   targets: "Adressen mit Schlüssel, eine pro Zeile",
-  wrongTarget: "An „{address}“ kann nicht gesendet werden. Die Adresse muss mit rtmp:// oder rtmps:// beginnen und mit dem Schlüssel enden.",
+  wrongTarget:
+    "An „{address}“ kann nicht gesendet werden. Die Adresse muss mit rtmp:// oder rtmps:// beginnen und mit dem Schlüssel enden.",
   tooManyTargets: "Ein Stream geht an höchstens {most} Adressen.",
   target_live: "wird gesendet",
   target_broken: "abgebrochen, wird erneut versucht",

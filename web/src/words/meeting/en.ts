@@ -56,7 +56,8 @@ export const en = {
   decline: "Decline",
   declineName: "Decline {name}",
   viewerNamed: "Viewer {name}",
-  streamExplained: "The room is streamed as one video, which anyone with the link can watch. Viewers also read what is written in the chat while it is live, and can write there.",
+  streamExplained:
+    "The room is streamed as one video, which anyone with the link can watch. Viewers also read what is written in the chat while it is live, and can write there.",
   stream_live: "People can watch now.",
   stream_interrupted: "Interrupted. It comes back by itself.",
   stream_starting: "Starting…",
@@ -68,7 +69,8 @@ export const en = {
   titleInVideo: "Title in the video",
   otherPlatforms: "Send it to other platforms, too",
   targets: "Addresses with their keys, one a line",
-  wrongTarget: "A stream cannot be sent to “{address}”. The address must begin with rtmp:// or rtmps:// and end with the stream’s key.",
+  wrongTarget:
+    "A stream cannot be sent to “{address}”. The address must begin with rtmp:// or rtmps:// and end with the stream’s key.",
   tooManyTargets: "A stream goes to {most} addresses at most.",
   target_live: "is being sent",
   target_broken: "broke off, and is tried again",

@@ -59,7 +59,8 @@ export const words: Translation<typeof en> = {
   decline: "Rechazar",
   declineName: "Rechazar a {name}",
   viewerNamed: "Espectador {name}",
-  streamExplained: "La sala se emite como un solo vídeo que puede ver cualquiera con el enlace. Los espectadores también leen lo que se escribe en el chat durante la emisión, y pueden escribir en él.",
+  streamExplained:
+    "La sala se emite como un solo vídeo que puede ver cualquiera con el enlace. Los espectadores también leen lo que se escribe en el chat durante la emisión, y pueden escribir en él.",
   stream_live: "Ya se puede ver.",
   stream_interrupted: "Interrumpida. Se reanudará sola.",
   stream_starting: "Iniciando…",
@@ -71,7 +72,8 @@ export const words: Translation<typeof en> = {
   titleInVideo: "Título en el vídeo",
   otherPlatforms: "Enviar también a otras plataformas",
   targets: "Direcciones con sus claves, una por línea",
-  wrongTarget: "No se puede emitir a «{address}». La dirección debe empezar por rtmp:// o rtmps:// y terminar con la clave de emisión.",
+  wrongTarget:
+    "No se puede emitir a «{address}». La dirección debe empezar por rtmp:// o rtmps:// y terminar con la clave de emisión.",
   tooManyTargets: "Una emisión va a {most} direcciones como máximo.",
   target_live: "se está enviando",
   target_broken: "se cortó; se reintentará",

@@ -13,9 +13,15 @@ export const words: Translation<typeof en> = {
   new: "Neu",
   logIn: "Anmelden",
   logOut: "Abmelden",
-  logOutUnsent: { one: "Abmelden und 1 nicht gesendete Nachricht löschen?", other: "Abmelden und {count} nicht gesendete Nachrichten löschen?" },
+  logOutUnsent: {
+    one: "Abmelden und 1 nicht gesendete Nachricht löschen?",
+    other: "Abmelden und {count} nicht gesendete Nachrichten löschen?",
+  },
   loginEnded: "Die Anmeldung ist beendet.",
-  unsentErased: { one: "1 nicht gesendete Nachricht wurde gelöscht.", other: "{count} nicht gesendete Nachrichten wurden gelöscht." },
+  unsentErased: {
+    one: "1 nicht gesendete Nachricht wurde gelöscht.",
+    other: "{count} nicht gesendete Nachrichten wurden gelöscht.",
+  },
   signUp: "Registrieren",
   yourMessages: "Ihre Nachrichten",
   yourAccount: "Ihr Konto",

@@ -13,7 +13,10 @@ export const words: Translation<typeof en> = {
   new: "Nuevo",
   logIn: "Iniciar sesión",
   logOut: "Cerrar sesión",
-  logOutUnsent: { one: "¿Cerrar sesión y borrar 1 mensaje sin enviar?", other: "¿Cerrar sesión y borrar {count} mensajes sin enviar?" },
+  logOutUnsent: {
+    one: "¿Cerrar sesión y borrar 1 mensaje sin enviar?",
+    other: "¿Cerrar sesión y borrar {count} mensajes sin enviar?",
+  },
   loginEnded: "La sesión ha terminado.",
   unsentErased: { one: "Se borró 1 mensaje sin enviar.", other: "Se borraron {count} mensajes sin enviar." },
   signUp: "Registrarse",

@@ -37,7 +37,8 @@ export const words: Translation<typeof en> = {
   enable: "Aktivieren",
   remove: "Entfernen",
   removeSure: "Wirklich entfernen?",
-  changesEndSessions: "Jede Änderung beendet die Sitzungen des Betreibers sofort. Wer vom Identitätsanbieter kommt, kann sich nach dem Entfernen wieder anmelden: Deaktivieren Sie das Konto stattdessen.",
+  changesEndSessions:
+    "Jede Änderung beendet die Sitzungen des Betreibers sofort. Wer vom Identitätsanbieter kommt, kann sich nach dem Entfernen wieder anmelden: Deaktivieren Sie das Konto stattdessen.",
   trail: "Protokoll",
   noEntries: "Keine Aktionen gefunden.",
   search: "Suchen",

@@ -34,7 +34,8 @@ export const en = {
   enable: "Enable",
   remove: "Remove",
   removeSure: "Really remove?",
-  changesEndSessions: "Every change ends the operator’s sessions at once. Somebody from the identity provider can come back after a removal: disable them instead.",
+  changesEndSessions:
+    "Every change ends the operator’s sessions at once. Somebody from the identity provider can come back after a removal: disable them instead.",
   trail: "Trail",
   noEntries: "No actions were found.",
   search: "Search",

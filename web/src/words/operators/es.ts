@@ -37,7 +37,8 @@ export const words: Translation<typeof en> = {
   enable: "Activar",
   remove: "Eliminar",
   removeSure: "¿Eliminar?",
-  changesEndSessions: "Cada cambio termina al instante las sesiones del operador. Quien viene del proveedor de identidad puede volver tras ser eliminado: desactívalo en su lugar.",
+  changesEndSessions:
+    "Cada cambio termina al instante las sesiones del operador. Quien viene del proveedor de identidad puede volver tras ser eliminado: desactívalo en su lugar.",
   trail: "Auditoría",
   noEntries: "No se encontraron acciones.",
   search: "Buscar",

@@ -11,7 +11,8 @@ export const words: Translation<typeof en> = {
   password: "Passwort",
   useToken: "Stattdessen ein Token verwenden",
   token: "Token",
-  tokenHow: "Erstellen Sie eines mit diesem Befehl, auf einem Knoten oder dort, wo sein API-Schlüssel konfiguriert ist:",
+  tokenHow:
+    "Erstellen Sie eines mit diesem Befehl, auf einem Knoten oder dort, wo sein API-Schlüssel konfiguriert ist:",
   openConsole: "Konsole öffnen",
   firstOperator: "Legen Sie für die Anmeldung mit Passwort den ersten Betreiber an:",
   wrongPassword: "Name oder Passwort ist falsch.",
