@@ -1,4 +1,4 @@
-// Signing in to the console, and its tabs Operators and Trail, in a real browser.
+// Signing in to the console, and its tabs Operators and Audit log, in a real browser.
 
 import { strict as assert } from "node:assert";
 import { mkdirSync } from "node:fs";
@@ -82,7 +82,7 @@ async function inspect(page, name) {
 const tabsOf = (page) => page.$$eval("nav.tabs a", (links) => links.map((link) => link.hash));
 
 scenario(
-  "an admin adds a moderator, who signs in and is out when the role changes; the trail has it all",
+  "an admin adds a moderator, who signs in and is out when the role changes; the audit log has it all",
   shared,
   async ({ later }) => {
     await addOperator(shared.node, "lead", "admin");
@@ -105,7 +105,7 @@ scenario(
     await fill(night, "[name=name]", "night", issued);
     await press(night, "night");
     assert.deepEqual(
-      (await tabsOf(night)).filter((tab) => ["#rooms", "#operators", "#trail"].includes(tab)),
+      (await tabsOf(night)).filter((tab) => ["#rooms", "#operators", "#audit-log"].includes(tab)),
       ["#rooms"],
     );
     await fill(night, "dialog [name=old]", issued, passwordOf("night"));
@@ -124,9 +124,9 @@ scenario(
     await reads(night, "Your session has ended.");
 
     await lead.bringToFront();
-    await press(lead, "Trail");
+    await press(lead, "Audit log");
     await reads(lead, "name=night role=viewer", "main table");
-    await inspect(lead, "trail");
+    await inspect(lead, "audit-log");
     await lead.select("main [name=outcome]", "denied");
     await lead.type("main [name=text]", "night\n");
     await until("one entry to be left", () =>
@@ -217,6 +217,7 @@ extended("the console waits for a verdict that a frozen leader delays", shared, 
 });
 
 extended("a token still opens the console, and the pages turn around for Arabic", shared, async ({ later }) => {
+  // The released address of the tab.
   const page = await openConsole(later, "?lang=ar#trail");
   await page.click("summary");
   await inspect(page, "sign-in-ar");
@@ -225,5 +226,5 @@ extended("a token still opens the console, and the pages turn around for Arabic"
   await page.keyboard.press("Enter");
   await page.waitForSelector("main table");
   assert.equal(await page.evaluate(() => document.dir), "rtl");
-  await inspect(page, "trail-ar");
+  await inspect(page, "audit-log-ar");
 });

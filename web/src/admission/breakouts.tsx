@@ -3,23 +3,23 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ProblemBox } from "../core/preact";
-import { t } from "../words/door";
-import { useAction, useDoorState } from "./hooks";
-import { type BreakoutRoom, type DoorState, nameOf } from "./state";
+import { t } from "../words/admission";
+import { useAction, useAdmissionState } from "./hooks";
+import { type BreakoutRoom, type AdmissionState, nameOf } from "./state";
 
 /** The server's limit. */
 const ROOMS_MAX = 50;
 
 type Start = (action: Promise<unknown>) => void;
 
-export function BreakoutNotice({ state }: { state: DoorState }): JSX.Element | null {
+export function BreakoutNotice({ state }: { state: AdmissionState }): JSX.Element | null {
   const { call, breakouts } = state;
   if (breakouts === undefined || !state.isInBreakout()) return null;
 
   // Somebody who was reconnecting when the rooms closed has been left behind. The address names the main room.
   if (breakouts.main.room === call.room.name) {
     return (
-      <div class="banner door-banner">
+      <div class="banner admission-banner">
         <span role="status">{t("breakoutsOver")}</span>
         <button type="button" class="primary" onClick={() => location.reload()}>
           {t("backToMain")}
@@ -31,7 +31,7 @@ export function BreakoutNotice({ state }: { state: DoorState }): JSX.Element | n
   const own = breakouts.rooms?.find(({ room }) => room === call.room.name);
   if (own === undefined) return null;
   return (
-    <div class="banner door-banner">
+    <div class="banner admission-banner">
       <span role="status">{t("inBreakout", { room: titleOf(own) })}</span>
       {call.isHost() && (
         <button type="button" class="quiet" onClick={() => state.report(state.moveSelf(breakouts.main.room))}>
@@ -42,14 +42,14 @@ export function BreakoutNotice({ state }: { state: DoorState }): JSX.Element | n
   );
 }
 
-export function BreakoutDialog({ state, close }: { state: DoorState; close: () => void }): JSX.Element {
-  useDoorState(state);
+export function BreakoutDialog({ state, close }: { state: AdmissionState; close: () => void }): JSX.Element {
+  useAdmissionState(state);
   const [problem, start] = useAction();
   const { breakouts } = state;
   const rooms = breakouts?.rooms === undefined ? [] : [breakouts.main, ...breakouts.rooms];
 
   return (
-    <div class="door-dialog">
+    <div class="admission-dialog">
       {rooms.length === 0 && <OpeningForm state={state} start={start} />}
       {rooms.map((room) => (
         <RoomSection key={room.room} state={state} room={room} rooms={rooms} start={start} close={close} />
@@ -64,7 +64,7 @@ export function BreakoutDialog({ state, close }: { state: DoorState; close: () =
   );
 }
 
-function OpeningForm({ state, start }: { state: DoorState; start: Start }): JSX.Element {
+function OpeningForm({ state, start }: { state: AdmissionState; start: Start }): JSX.Element {
   const [count, setCount] = useState("2");
   const [distribute, setDistribute] = useState(true);
   const submit = (event: Event): void => {
@@ -86,7 +86,7 @@ function OpeningForm({ state, start }: { state: DoorState; start: Start }): JSX.
           onInput={({ currentTarget }) => setCount(currentTarget.value)}
         />
       </label>
-      <label class="door-choice">
+      <label class="admission-choice">
         <input
           type="checkbox"
           checked={distribute}
@@ -102,7 +102,7 @@ function OpeningForm({ state, start }: { state: DoorState; start: Start }): JSX.
 }
 
 interface RoomProps {
-  state: DoorState;
+  state: AdmissionState;
   room: BreakoutRoom;
   /** Where its people can be moved to. */
   rooms: BreakoutRoom[];
@@ -115,7 +115,7 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
 
   return (
     <section class="breakout" aria-label={titleOf(room)}>
-      <div class="door-row">
+      <div class="admission-row">
         <h3>
           <bdi>{titleOf(room)}</bdi>
         </h3>
@@ -135,7 +135,7 @@ function RoomSection({ state, room, rooms, start, close }: RoomProps): JSX.Eleme
       {people.length === 0 && <p class="note">{t("nobody")}</p>}
       <ul>
         {people.map((person) => (
-          <li class="door-row" key={person.identity}>
+          <li class="admission-row" key={person.identity}>
             <bdi>{nameOf(person)}</bdi>
             <select
               aria-label={t("roomOf", { name: nameOf(person) })}

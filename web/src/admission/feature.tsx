@@ -3,23 +3,23 @@
 import type { CallContext, Feature, MenuItem } from "../call/features";
 import { Icon } from "../core/preact";
 import { addStyle } from "../core/style";
-import { t } from "../words/door";
+import { t } from "../words/admission";
 import { BreakoutDialog, BreakoutNotice } from "./breakouts";
-import css from "./door.css" with { type: "text" };
+import css from "./admission.css" with { type: "text" };
 import { GuestInvite, HostInvite } from "./invite";
-import { DoorState } from "./state";
+import { AdmissionState } from "./state";
 import { WaitingList, WaitingNotice } from "./waiting";
 
-export function doorFeature(call: CallContext): Feature {
+export function admissionFeature(call: CallContext): Feature {
   addStyle(css);
-  const state = new DoorState(call);
+  const state = new AdmissionState(call);
 
   return {
     more: () => (call.isHost() ? hostItems(state) : []),
     people: () => call.isHost() && <WaitingList state={state} />,
     mark: () =>
-      state.door.locked === true && (
-        <span class="door-mark" title={t("locked")}>
+      state.admission.locked === true && (
+        <span class="admission-mark" title={t("locked")}>
           <Icon name="lock" />
           <span class="hidden">{t("locked")}</span>
         </span>
@@ -35,9 +35,9 @@ export function doorFeature(call: CallContext): Feature {
   };
 }
 
-function hostItems(state: DoorState): MenuItem[] {
+function hostItems(state: AdmissionState): MenuItem[] {
   const { call } = state;
-  const { locked = false, waitingRoom = false } = state.door;
+  const { locked = false, waitingRoom = false } = state.admission;
 
   const toggleLock = async (): Promise<void> => {
     await state.set({ locked: !locked });

@@ -1,12 +1,12 @@
-// Hooks of the door's dialogs.
+// Hooks of the dialogs of admission.
 
 import { useEffect, useReducer, useState } from "preact/hooks";
 import { problemOf } from "../core/api";
 import type { Problem } from "../core/problem";
-import type { DoorState } from "./state";
+import type { AdmissionState } from "./state";
 
 /** Draws a component again whenever the state changes. */
-export function useDoorState(state: DoorState): void {
+export function useAdmissionState(state: AdmissionState): void {
   const [, redraw] = useReducer<number, void>((count) => count + 1, 0);
   useEffect(() => state.subscribe(() => redraw()), [state]);
 }

@@ -9,10 +9,10 @@ import { Icon, ProblemBox } from "../core/preact";
 import { tokenRoom } from "../core/token";
 import { locale } from "../core/words";
 import { ownGuestLink } from "../join/admission";
-import { t } from "../words/door";
-import { useAction, useDoorState } from "./hooks";
+import { t } from "../words/admission";
+import { useAction, useAdmissionState } from "./hooks";
 import { askRoom } from "./hosts";
-import type { DoorState } from "./state";
+import type { AdmissionState } from "./state";
 
 type Role = "guest" | "host";
 
@@ -32,11 +32,11 @@ const LIFETIMES = [
 
 export function GuestInvite(): JSX.Element {
   const link = ownGuestLink();
-  return <div class="door-dialog">{link === undefined ? <p>{t("onlyHosts")}</p> : <LinkField link={link} />}</div>;
+  return <div class="admission-dialog">{link === undefined ? <p>{t("onlyHosts")}</p> : <LinkField link={link} />}</div>;
 }
 
-export function HostInvite({ state }: { state: DoorState }): JSX.Element {
-  useDoorState(state);
+export function HostInvite({ state }: { state: AdmissionState }): JSX.Element {
+  useAdmissionState(state);
   const [problem, start] = useAction();
   const [role, setRole] = useState<Role>("guest");
   const [validFor, setValidFor] = useState(DAY_S);
@@ -64,8 +64,8 @@ export function HostInvite({ state }: { state: DoorState }): JSX.Element {
   };
 
   return (
-    <div class="door-dialog">
-      <div class="door-pair">
+    <div class="admission-dialog">
+      <div class="admission-pair">
         <label class="field">
           <span class="label">{t("linkFor")}</span>
           <select
@@ -92,10 +92,10 @@ export function HostInvite({ state }: { state: DoorState }): JSX.Element {
         </label>
       </div>
       <LinkField link={link && addressOf(link)} note={link && noteOf(link, role)} />
-      <label class="door-choice">
+      <label class="admission-choice">
         <input
           type="checkbox"
-          checked={state.door.waitingRoom === true}
+          checked={state.admission.waitingRoom === true}
           onChange={({ currentTarget }) => start(state.set({ waitingRoom: currentTarget.checked }))}
         />
         {t("waitingRoomChoice")}
@@ -125,7 +125,7 @@ function LinkField({ link, note }: { link: string | undefined; note?: string | u
         />
       </label>
       {note !== undefined && <p class="note">{note}</p>}
-      <div class="door-actions">
+      <div class="admission-actions">
         <button
           type="button"
           class="primary"
@@ -170,7 +170,7 @@ function RevokeButton({
   };
 
   return (
-    <div class="door-actions">
+    <div class="admission-actions">
       <button type="button" class={step === "asked" ? "primary leave" : "quiet"} onClick={press}>
         {step === "asked" ? t("revokeSure") : t(role === "guest" ? "revokeGuests" : "revokeHosts")}
       </button>

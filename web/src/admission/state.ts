@@ -1,14 +1,16 @@
-// A room's door and its breakout rooms as the server last described them, and the requests that change them.
+// A room's admission and its breakout rooms as the server last described them, and the requests that change them.
 
 import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
 import { problemOf, Refusal } from "../core/api";
 import { homeRoom } from "../core/token";
-import { t } from "../words/door";
+import { t } from "../words/admission";
 import { askRoom, decide } from "./hosts";
 
-/** The server sends this to all participants when anything about the door has changed. */
+/** The server sends this to all participants when anything about admission has changed. */
 const CHANGED_TOPIC = "stoa.door_changed";
+/** The released name of `admission`, which the older nodes of a cluster that is being upgraded know too. */
+const ADMISSION_ROUTE = "door";
 /** Hosts also ask this often: no message tells that somebody gave up waiting, or that one was lost. */
 const ASK_EVERY_MS = 5_000;
 /** The pause after a request that was over the rate limit. */
@@ -21,7 +23,7 @@ export interface Visitor {
   name?: string;
 }
 
-export interface Door {
+export interface RoomAdmission {
   locked?: boolean;
   waitingRoom?: boolean;
   waiting?: Visitor[];
@@ -44,9 +46,9 @@ export function nameOf({ name, identity }: Visitor): string {
   return name ?? identity;
 }
 
-export class DoorState {
+export class AdmissionState {
   /** Only hosts learn it. */
-  door: Door = {};
+  admission: RoomAdmission = {};
   breakouts: Breakouts | undefined;
   private readonly listeners = new Set<() => void>();
   private readonly timer: ReturnType<typeof setInterval>;
@@ -83,8 +85,8 @@ export class DoorState {
     return homeRoom(this.call.room.name) !== this.call.room.name;
   }
 
-  async set(change: Pick<Door, "locked" | "waitingRoom">): Promise<void> {
-    await askRoom(this.call, "PATCH", "door", change);
+  async set(change: Pick<RoomAdmission, "locked" | "waitingRoom">): Promise<void> {
+    await askRoom(this.call, "PATCH", ADMISSION_ROUTE, change);
     await this.refresh();
   }
 
@@ -168,8 +170,11 @@ export class DoorState {
   }
 
   private async read(): Promise<void> {
-    const door = this.call.isHost() ? askRoom<Door>(this.call, "GET", "door") : {};
-    [this.door, this.breakouts] = await Promise.all([door, askRoom<Breakouts>(this.call, "GET", "breakouts")]);
+    const admission = this.call.isHost() ? askRoom<RoomAdmission>(this.call, "GET", ADMISSION_ROUTE) : {};
+    [this.admission, this.breakouts] = await Promise.all([
+      admission,
+      askRoom<Breakouts>(this.call, "GET", "breakouts"),
+    ]);
     for (const listener of this.listeners) listener();
     this.call.redraw();
 

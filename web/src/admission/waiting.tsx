@@ -1,20 +1,20 @@
 // The waiting room as hosts see it: a notice in the call, and lists in the People panel.
 
 import type { JSX } from "preact";
-import { t } from "../words/door";
-import { type DoorState, nameOf, type Visitor } from "./state";
+import { t } from "../words/admission";
+import { type AdmissionState, nameOf, type Visitor } from "./state";
 
 /** Isolates a name within a sentence, as `<bdi>` does. */
 const isolated = (name: string): string => `\u2068${name}\u2069`;
 
-export function WaitingNotice({ state }: { state: DoorState }): JSX.Element | null {
-  const waiting = state.door.waiting ?? [];
+export function WaitingNotice({ state }: { state: AdmissionState }): JSX.Element | null {
+  const waiting = state.admission.waiting ?? [];
   const [first] = waiting;
   if (first === undefined) return null;
 
   if (waiting.length === 1) {
     return (
-      <div class="banner door-banner" key={first.identity}>
+      <div class="banner admission-banner" key={first.identity}>
         <span role="status">{t("oneWaits", { name: isolated(nameOf(first)) })}</span>
         <Decision state={state} visitor={first} admitted={false} />
         <Decision state={state} visitor={first} admitted={true} />
@@ -22,7 +22,7 @@ export function WaitingNotice({ state }: { state: DoorState }): JSX.Element | nu
     );
   }
   return (
-    <div class="banner door-banner" key="many">
+    <div class="banner admission-banner" key="many">
       <span role="status">{t("manyWait", { count: waiting.length })}</span>
       <button type="button" class="primary" onClick={() => state.call.showPeople()}>
         {t("view")}
@@ -31,14 +31,14 @@ export function WaitingNotice({ state }: { state: DoorState }): JSX.Element | nu
   );
 }
 
-export function WaitingList({ state }: { state: DoorState }): JSX.Element {
-  const { waiting = [], denied = [] } = state.door;
+export function WaitingList({ state }: { state: AdmissionState }): JSX.Element {
+  const { waiting = [], denied = [] } = state.admission;
 
   return (
     <>
       {waiting.length > 0 && (
-        <section class="door-list" aria-label={t("waitingRoom")}>
-          <div class="door-row">
+        <section class="admission-list" aria-label={t("waitingRoom")}>
+          <div class="admission-row">
             <h3>{t("waitingRoom")}</h3>
             <button type="button" class="quiet" onClick={() => state.report(state.admit(waiting, true))}>
               {t("admitAll")}
@@ -46,7 +46,7 @@ export function WaitingList({ state }: { state: DoorState }): JSX.Element {
           </div>
           <ul>
             {waiting.map((visitor) => (
-              <li class="door-row" key={visitor.identity}>
+              <li class="admission-row" key={visitor.identity}>
                 <bdi>{nameOf(visitor)}</bdi>
                 <Decision state={state} visitor={visitor} admitted={false} />
                 <Decision state={state} visitor={visitor} admitted={true} />
@@ -56,11 +56,11 @@ export function WaitingList({ state }: { state: DoorState }): JSX.Element {
         </section>
       )}
       {denied.length > 0 && (
-        <details class="door-list">
+        <details class="admission-list">
           <summary>{t("keptOut")}</summary>
           <ul>
             {denied.map((visitor) => (
-              <li class="door-row" key={visitor.identity}>
+              <li class="admission-row" key={visitor.identity}>
                 <bdi>{nameOf(visitor)}</bdi>
                 <Decision state={state} visitor={visitor} admitted={true} />
               </li>
@@ -77,7 +77,7 @@ function Decision({
   visitor,
   admitted,
 }: {
-  state: DoorState;
+  state: AdmissionState;
   visitor: Visitor;
   admitted: boolean;
 }): JSX.Element {

@@ -5,7 +5,7 @@ import type { ComponentChild } from "preact";
 import { boardFeature } from "../board/feature";
 import type { Api } from "../core/api";
 import type { IconName } from "../core/icons";
-import { doorFeature } from "../door/feature";
+import { admissionFeature } from "../admission/feature";
 import { effectsFeature } from "../effects/feature";
 import type { Person, Tile } from "./model";
 
@@ -76,4 +76,4 @@ export interface Feature {
 export type StartFeature = (call: CallContext) => Feature;
 
 /** All features, in the order of their lines in the menus. */
-export const FEATURES: StartFeature[] = [boardFeature, doorFeature, effectsFeature];
+export const FEATURES: StartFeature[] = [boardFeature, admissionFeature, effectsFeature];

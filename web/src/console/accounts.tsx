@@ -10,7 +10,7 @@ import { useLongList } from "./kit/pages";
 import { Detail, facts } from "./kit/parts";
 import { beginningWith, useSearch } from "./kit/search";
 import { stateColumn, word } from "./kit/states";
-import { type Say, type TabProps, usePolled } from "./kit/tab";
+import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { PersonalData } from "./personal-data";
 
@@ -30,12 +30,12 @@ interface Device {
 }
 
 /** The list, and one account below it. */
-export function AccountsTab({ api, say }: TabProps): JSX.Element {
-  const [search, form] = useSearch({ label: t("userBegins"), button: t("find") }, say);
+export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
+  const [search, form] = useSearch({ label: t("userBegins"), button: t("find") }, showProblem);
   const list = useLongList(
     beginningWith<Account>(api, "accounts", ({ user }) => user, search.text),
     [search],
-    say,
+    showProblem,
     Infinity,
   );
   const [open, setOpen] = useState<{ user: string; part: "logins" | "data" }>();
@@ -48,17 +48,23 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
         text={t("logins")}
         about={account.user}
         work={() => setOpen({ user: account.user, part: "logins" })}
-        say={say}
+        showProblem={showProblem}
       />
       {stateOf(account) === "disabled" ? (
-        <Action text={t("enable")} about={account.user} work={set(account.user, false)} say={say} needs="moderator" />
+        <Action
+          text={t("enable")}
+          about={account.user}
+          work={set(account.user, false)}
+          showProblem={showProblem}
+          needs="moderator"
+        />
       ) : (
         <Action
           text={t("disable")}
           question={t("reallyDisable")}
           about={account.user}
           work={set(account.user, true)}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       )}
@@ -71,7 +77,12 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
     { cell: (account) => stateOf(account) !== "deleted" && buttons(account) },
     {
       cell: ({ user }) => (
-        <Action text={t("personalData")} about={user} work={() => setOpen({ user, part: "data" })} say={say} />
+        <Action
+          text={t("personalData")}
+          about={user}
+          work={() => setOpen({ user, part: "data" })}
+          showProblem={showProblem}
+        />
       ),
     },
   ];
@@ -90,12 +101,12 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
         finds={false}
       />
       {list.buttons}
-      {open?.part === "logins" && <Logins key={open.user} api={api} say={say} user={open.user} />}
+      {open?.part === "logins" && <Logins key={open.user} api={api} showProblem={showProblem} user={open.user} />}
       {open?.part === "data" && shown && (
         <PersonalData
           key={shown.user}
           api={api}
-          say={say}
+          showProblem={showProblem}
           user={shown.user}
           isDeleted={stateOf(shown) === "deleted"}
           changed={list.reload}
@@ -105,8 +116,8 @@ export function AccountsTab({ api, say }: TabProps): JSX.Element {
   );
 }
 
-function Logins({ api, say, user }: { api: Api; say: Say; user: string }): JSX.Element {
-  const [known, reload] = usePolled(() => look(api, user), [user], say);
+function Logins({ api, showProblem, user }: { api: Api; showProblem: ShowProblem; user: string }): JSX.Element {
+  const [known, reload] = usePolled(() => look(api, user), [user], showProblem);
   const end = (path: string) => () =>
     api.ask("DELETE", `/v1/sessions${path}?as=${encodeURIComponent(user)}`).then(reload);
   const columns: Column<Device>[] = [
@@ -121,7 +132,7 @@ function Logins({ api, say, user }: { api: Api; say: Say; user: string }): JSX.E
           text={t("end")}
           label={t("endLoginOf", { device: id })}
           work={end(`/${encodeURIComponent(session)}`)}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       ),
@@ -131,7 +142,15 @@ function Logins({ api, say, user }: { api: Api; say: Say; user: string }): JSX.E
   return (
     <Detail
       title={user}
-      buttons={<Action text={t("endLogins")} question={t("reallyEndAll")} work={end("")} say={say} needs="moderator" />}
+      buttons={
+        <Action
+          text={t("endLogins")}
+          question={t("reallyEndAll")}
+          work={end("")}
+          showProblem={showProblem}
+          needs="moderator"
+        />
+      }
       isChosen
     >
       <p class="about">{known && facts(known.name || t("noName"), word(known.status))}</p>

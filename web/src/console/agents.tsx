@@ -45,8 +45,8 @@ interface Agents {
   jobCount?: number;
 }
 
-export function AgentsTab({ api, say }: TabProps): JSX.Element {
-  const [agents] = usePolled(() => api.get<Agents>("/v1/agents"), [], say);
+export function AgentsTab({ api, showProblem }: TabProps): JSX.Element {
+  const [agents] = usePolled(() => api.get<Agents>("/v1/agents"), [], showProblem);
   const { workers = [], jobs = [], jobCount = 0 } = agents ?? {};
 
   return (

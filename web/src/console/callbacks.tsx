@@ -60,8 +60,8 @@ interface Status {
   silentNodes?: number[];
 }
 
-export function CallbacksTab({ api, say }: TabProps): JSX.Element {
-  const [status, reload] = usePolled(() => api.get<Status>("/v1/callbacks"), [], say);
+export function CallbacksTab({ api, showProblem }: TabProps): JSX.Element {
+  const [status, reload] = usePolled(() => api.get<Status>("/v1/callbacks"), [], showProblem);
   const [tested, setTested] = useState("");
   const { before = [], after = [], calls = [], silentNodes = [] } = status ?? {};
 
@@ -72,13 +72,19 @@ export function CallbacksTab({ api, say }: TabProps): JSX.Element {
       setTested(t("callbackTested", { name, node: call.node, outcome: outcome(call), ms: call.durationMs ?? 0 }));
       await reload();
     };
-    return <Action text={t("sendTest")} about={name} work={test} say={say} needs="admin" />;
+    return <Action text={t("sendTest")} about={name} work={test} showProblem={showProblem} needs="admin" />;
   };
   const change = (method: string, path: string) => () => api.ask(method, `/v1/callbacks/after/${path}`).then(reload);
   const afterButtons = ({ name, paused }: After) => (
     <>
       {paused && (
-        <Action text={t("resume")} about={name} work={change("POST", `${name}/resume`)} say={say} needs="admin" />
+        <Action
+          text={t("resume")}
+          about={name}
+          work={change("POST", `${name}/resume`)}
+          showProblem={showProblem}
+          needs="admin"
+        />
       )}
       {testButton("after", name)}
       <Action
@@ -86,7 +92,7 @@ export function CallbacksTab({ api, say }: TabProps): JSX.Element {
         question={t("reallyDiscard")}
         about={name}
         work={change("DELETE", name)}
-        say={say}
+        showProblem={showProblem}
         needs="admin"
       />
     </>

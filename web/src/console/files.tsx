@@ -51,20 +51,23 @@ type Disk = NonNullable<Status["nodes"]>[number];
 type Failure = NonNullable<Status["failures"]>[number] & { place: string };
 
 /** The state of storage, and the files of everybody or of one user. */
-export function FilesTab({ api, say }: TabProps): JSX.Element {
-  const [search, form] = useSearch({ label: t("ownerOfFiles"), placeholder: t("ownerOrAll"), button: t("show") }, say);
+export function FilesTab({ api, showProblem }: TabProps): JSX.Element {
+  const [search, form] = useSearch(
+    { label: t("ownerOfFiles"), placeholder: t("ownerOrAll"), button: t("show") },
+    showProblem,
+  );
   const user = search.text;
-  const [status, reloadStatus] = usePolled(() => api.get<Status>("/v1/files/status"), [], say, EVERY_MS);
+  const [status, reloadStatus] = usePolled(() => api.get<Status>("/v1/files/status"), [], showProblem, EVERY_MS);
   const [used, reloadUsed] = usePolled(
     async () => (user === "" ? undefined : api.get<Usage>(withQuery("/v1/files/usage", { user }))),
     [search],
-    say,
+    showProblem,
     Infinity,
   );
   const list = useLongList(
     (after) => readPage<FileInfo>(api, withQuery("/v1/files", { user, after, limit: MORE_ROWS }), "files"),
     [search],
-    say,
+    showProblem,
     Infinity,
   );
   const [tested, setTested] = useState("");
@@ -94,7 +97,7 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
           question={t("reallyDelete")}
           about={nameOf(file)}
           work={() => api.ask("DELETE", `/v1/files/${file.id}`).then(reload)}
-          say={say}
+          showProblem={showProblem}
         />
       ),
     },
@@ -104,7 +107,7 @@ export function FilesTab({ api, say }: TabProps): JSX.Element {
     <section aria-label={t("files")}>
       <header class="detail-head">
         <h2>{t("storage")}</h2>
-        <Action text={t("uploadTest")} work={test} say={say} needs="admin" />
+        <Action text={t("uploadTest")} work={test} showProblem={showProblem} needs="admin" />
       </header>
       <p class="about">{status && storageText(status)}</p>
       <p class="about" role="status">

@@ -10,7 +10,7 @@ import { MORE_ROWS, readPage, useLongList, withQuery } from "./kit/pages";
 import { Detail, facts } from "./kit/parts";
 import { beginningWith, useSearch } from "./kit/search";
 import { StateMark, word } from "./kit/states";
-import { type Say, type TabProps, usePolled } from "./kit/tab";
+import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 
 interface Group {
@@ -30,12 +30,12 @@ interface Member {
 }
 
 /** The list, and one group below it. */
-export function GroupsTab({ api, say }: TabProps): JSX.Element {
-  const [search, form] = useSearch({ label: t("groupBegins"), button: t("find") }, say);
+export function GroupsTab({ api, showProblem }: TabProps): JSX.Element {
+  const [search, form] = useSearch({ label: t("groupBegins"), button: t("find") }, showProblem);
   const list = useLongList(
     beginningWith<Group>(api, "groups", ({ id }) => id, search.text),
     [search],
-    say,
+    showProblem,
     Infinity,
   );
   const [open, setOpen] = useState<string>();
@@ -50,7 +50,7 @@ export function GroupsTab({ api, say }: TabProps): JSX.Element {
         dismissed ? (
           <StateMark state="dismissed" />
         ) : (
-          <Action text={t("members")} about={id} work={() => setOpen(id)} say={say} />
+          <Action text={t("members")} about={id} work={() => setOpen(id)} showProblem={showProblem} />
         ),
     },
   ];
@@ -72,28 +72,28 @@ export function GroupsTab({ api, say }: TabProps): JSX.Element {
         finds={false}
       />
       {list.buttons}
-      {open !== undefined && <Members key={open} api={api} say={say} id={open} dismissed={dismissed} />}
+      {open !== undefined && <Members key={open} api={api} showProblem={showProblem} id={open} dismissed={dismissed} />}
     </section>
   );
 }
 
 function Members({
   api,
-  say,
+  showProblem,
   id,
   dismissed,
 }: {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   id: string;
   dismissed: () => Promise<void>;
 }): JSX.Element {
   const path = `/v1/groups/${encodeURIComponent(id)}`;
-  const [group, reloadGroup] = usePolled(() => api.get<Group>(path), [id], say, Infinity);
+  const [group, reloadGroup] = usePolled(() => api.get<Group>(path), [id], showProblem, Infinity);
   const list = useLongList(
     (after) => readPage<Member>(api, withQuery(`${path}/members`, { limit: MORE_ROWS, after }), "members"),
     [id],
-    say,
+    showProblem,
     Infinity,
   );
 
@@ -123,7 +123,7 @@ function Members({
             question={t("reallyRemove")}
             about={user}
             work={() => remove(user)}
-            say={say}
+            showProblem={showProblem}
             needs="moderator"
           />
         ),
@@ -135,7 +135,7 @@ function Members({
           question={t("reallyRemoveMessages")}
           about={user}
           work={() => removeMessages(user)}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       ),
@@ -147,7 +147,7 @@ function Members({
       text={t("dismissGroup")}
       question={t("reallyDismiss")}
       work={() => api.ask("DELETE", path).then(dismissed)}
-      say={say}
+      showProblem={showProblem}
       needs="moderator"
     />
   );

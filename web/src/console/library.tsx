@@ -47,13 +47,17 @@ export function LibraryTab(props: TabProps): JSX.Element {
 
 function AllAssets({
   api,
-  say,
+  showProblem,
   filters,
   search,
 }: TabProps & { filters: Filters; search: (filters: Filters) => void }): JSX.Element {
-  const list = usePager<Asset>(api, say, "/v1/assets", "assets", filters);
-  const [keys] = usePolled(async () => (await api.get<{ keys: KeyUsage[] }>("/v1/library/usage")).keys, [], say);
-  const categories = useCategories(api, say);
+  const list = usePager<Asset>(api, showProblem, "/v1/assets", "assets", filters);
+  const [keys] = usePolled(
+    async () => (await api.get<{ keys: KeyUsage[] }>("/v1/library/usage")).keys,
+    [],
+    showProblem,
+  );
+  const categories = useCategories(api, showProblem);
   const sum = (name: "bytes" | "duration") => keys?.reduce((total, key) => total + key[name], 0) ?? 0;
   const orders: [string, string][] = [
     ["-createdAt", t("newestFirst")],
@@ -65,11 +69,11 @@ function AllAssets({
 
   return (
     <>
-      {hasRole("admin") && <Intake api={api} say={say} fetched={list.reload} />}
+      {hasRole("admin") && <Intake api={api} showProblem={showProblem} fetched={list.reload} />}
       <Form
         action={t("search")}
         work={(value) => search(Object.fromEntries(FILTERS.map((name) => [name, value(name)])))}
-        say={say}
+        showProblem={showProblem}
       >
         <Field label={t("words")}>
           <input name="query" type="search" dir="auto" defaultValue={filters.query} />
@@ -105,10 +109,10 @@ function AllAssets({
       />
       {list.buttons}
       <Drawer title={t("categories")}>
-        <Categories api={api} say={say} polled={categories} />
+        <Categories api={api} showProblem={showProblem} polled={categories} />
       </Drawer>
       <Drawer title={t("plays")}>
-        <Statistics api={api} say={say} />
+        <Statistics api={api} showProblem={showProblem} />
       </Drawer>
       <Drawer title={t("usageByKey")}>
         <Table

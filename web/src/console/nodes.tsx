@@ -21,7 +21,7 @@ type Links = Map<number, Link[]>;
 
 export function NodesTab(props: TabProps): JSX.Element {
   const links = useRef<Links>(new Map()).current;
-  const [state] = usePolled(() => look(props.api, links), [], props.say);
+  const [state] = usePolled(() => look(props.api, links), [], props.showProblem);
   const nodes = state?.nodes ?? [];
   const isMember = ({ to }: Link) => nodes.some(({ node }) => node === to);
   const linkRows = nodes

@@ -21,8 +21,8 @@ const OPEN = ["loading", "ready", "recording", "paused"];
 /** Each costs the recording node a screenshot every few seconds. */
 const PICTURES_MAX = 4;
 
-export function PagesTab({ api, say }: TabProps): JSX.Element {
-  const list = usePager<PageRecording>(api, say, "/v1/pages", "pages");
+export function PagesTab({ api, showProblem }: TabProps): JSX.Element {
+  const list = usePager<PageRecording>(api, showProblem, "/v1/pages", "pages");
   const record = async (value: (name: string) => string) => {
     const [width, height] = value("size").split("×").map(Number);
     await api.ask("POST", "/v1/pages", {
@@ -43,7 +43,7 @@ export function PagesTab({ api, say }: TabProps): JSX.Element {
           question={question}
           about={url}
           work={() => api.ask("POST", `/v1/pages/${id}/${action}`).then(list.reload)}
-          say={say}
+          showProblem={showProblem}
         />
       );
     return (
@@ -74,7 +74,7 @@ export function PagesTab({ api, say }: TabProps): JSX.Element {
   const shown = list.rows?.filter(({ state }) => OPEN.includes(state)).slice(0, PICTURES_MAX);
   return (
     <section aria-label={t("pages")}>
-      <Form action={t("record")} work={record} say={say}>
+      <Form action={t("record")} work={record} showProblem={showProblem}>
         <Field label={t("webPage")}>
           <input name="url" type="url" required placeholder="https://…" dir="auto" />
         </Field>

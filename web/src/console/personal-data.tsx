@@ -8,10 +8,10 @@ import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { time } from "./kit/format";
 import { Detail, listed } from "./kit/parts";
-import { type Say, usePolled } from "./kit/tab";
+import { type ShowProblem, usePolled } from "./kit/tab";
 import { hasRole } from "./operators/rights";
 
-/** Each look at an export is an entry of the trail. */
+/** Each look at an export is an entry of the audit log. */
 const EXPORT_EVERY_MS = 5_000;
 
 interface AccountExport {
@@ -30,7 +30,7 @@ interface Erasure {
 
 interface PartProps {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   user: string;
 }
 
@@ -40,10 +40,10 @@ export function PersonalData({
   changed,
   ...part
 }: PartProps & { isDeleted: boolean; changed: () => Promise<void> }): JSX.Element {
-  const { api, say, user } = part;
+  const { api, showProblem, user } = part;
   const [isRemoving, setRemoving] = useState(false);
   const lookUp = async () => (isDeleted ? orNull(api.get<Erasure>(`/v1/erasures/${encodeURIComponent(user)}`)) : null);
-  const [erasure, reload] = usePolled(lookUp, [user, isDeleted], say);
+  const [erasure, reload] = usePolled(lookUp, [user, isDeleted], showProblem);
 
   const remove = () => api.ask("DELETE", `${accountPath(user)}/messages`).then(() => setRemoving(true));
   const erase = () =>
@@ -58,10 +58,17 @@ export function PersonalData({
         question={t("reallyRemoveMessages")}
         about={user}
         work={remove}
-        say={say}
+        showProblem={showProblem}
         needs="moderator"
       />
-      <Action text={t("erasePerson")} question={t("reallyErase")} about={user} work={erase} say={say} needs="admin" />
+      <Action
+        text={t("erasePerson")}
+        question={t("reallyErase")}
+        about={user}
+        work={erase}
+        showProblem={showProblem}
+        needs="admin"
+      />
     </div>
   );
 
@@ -75,14 +82,14 @@ export function PersonalData({
   );
 }
 
-function Export({ api, say, user }: PartProps): JSX.Element {
+function Export({ api, showProblem, user }: PartProps): JSX.Element {
   const path = `${accountPath(user)}/export`;
   const [latest, setLatest] = useState<AccountExport | null>(null);
   const isPreparing = latest?.state === "preparing";
   usePolled(
     () => orNull(api.get<AccountExport>(path)).then(setLatest),
     [user],
-    say,
+    showProblem,
     isPreparing ? EXPORT_EVERY_MS : Infinity,
   );
 
@@ -103,7 +110,7 @@ function Export({ api, say, user }: PartProps): JSX.Element {
             text={t("startExport")}
             about={user}
             work={() => api.ask<AccountExport>("POST", path).then(setLatest)}
-            say={say}
+            showProblem={showProblem}
             needs="admin"
           />
         )}

@@ -9,7 +9,7 @@ import { time, timeColumn } from "./kit/format";
 import { countColumn, Detail, numbered } from "./kit/parts";
 import { useSearch } from "./kit/search";
 import { StateMark, stateColumn, word } from "./kit/states";
-import { type Say, type TabProps, usePolled } from "./kit/tab";
+import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { hasRole } from "./operators/rights";
 
@@ -57,9 +57,12 @@ interface Status {
 }
 
 /** The state of the cluster's pushes, and one user's targets. */
-export function PushTab({ api, say }: TabProps): JSX.Element {
-  const [status] = usePolled(() => api.get<Status>("/v1/push/status"), [], say);
-  const [search, form] = useSearch({ label: t("userWithTargets"), placeholder: t("user"), button: t("show") }, say);
+export function PushTab({ api, showProblem }: TabProps): JSX.Element {
+  const [status] = usePolled(() => api.get<Status>("/v1/push/status"), [], showProblem);
+  const [search, form] = useSearch(
+    { label: t("userWithTargets"), placeholder: t("user"), button: t("show") },
+    showProblem,
+  );
   const {
     node,
     since,
@@ -104,7 +107,7 @@ export function PushTab({ api, say }: TabProps): JSX.Element {
       <p class="about">{status && sender}</p>
       {hasRole("admin") && <h2>{t("usersDevices")}</h2>}
       {hasRole("admin") && form}
-      {search.text !== "" && <Targets key={search.turn} api={api} say={say} user={search.text} />}
+      {search.text !== "" && <Targets key={search.turn} api={api} showProblem={showProblem} user={search.text} />}
       <h2>{t("latestFailures")}</h2>
       <Deliveries label={t("failedPushes")} deliveries={status && failures} empty={t("noneFailed")} />
       <h2>{t("latestAccepted")}</h2>
@@ -114,12 +117,12 @@ export function PushTab({ api, say }: TabProps): JSX.Element {
 }
 
 /** The targets of a user who is looked up, with tests and their answers. */
-function Targets({ api, say, user }: { api: Api; say: Say; user: string }): JSX.Element | null {
+function Targets({ api, showProblem, user }: { api: Api; showProblem: ShowProblem; user: string }): JSX.Element | null {
   const as = `?as=${encodeURIComponent(user)}`;
   const [targets, reload] = usePolled(
     async () => (await api.get<{ targets?: Target[] }>(`/v1/push/targets${as}`)).targets ?? [],
     [user],
-    say,
+    showProblem,
     Infinity,
   );
   const [answers, setAnswers] = useState<Delivery[]>();
@@ -144,13 +147,13 @@ function Targets({ api, say, user }: { api: Api; say: Say; user: string }): JSX.
     );
   const buttons = ({ device }: Target) => (
     <>
-      <Action text={t("sendTest")} about={device} work={test(device)} say={say} needs="admin" />
+      <Action text={t("sendTest")} about={device} work={test(device)} showProblem={showProblem} needs="admin" />
       <Action
         text={t("remove")}
         question={t("reallyRemove")}
         about={device}
         work={remove(device)}
-        say={say}
+        showProblem={showProblem}
         needs="admin"
       />
     </>
@@ -165,7 +168,10 @@ function Targets({ api, say, user }: { api: Api; say: Say; user: string }): JSX.
   ];
 
   return (
-    <Detail title={user} buttons={<Action text={t("sendTestToAll")} work={test("")} say={say} needs="admin" />}>
+    <Detail
+      title={user}
+      buttons={<Action text={t("sendTestToAll")} work={test("")} showProblem={showProblem} needs="admin" />}
+    >
       <Table
         label={t("pushTargets")}
         columns={columns}

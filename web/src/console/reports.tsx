@@ -36,9 +36,9 @@ interface Page {
   waiting?: number;
 }
 
-export function ReportsTab({ api, say }: TabProps): JSX.Element {
+export function ReportsTab({ api, showProblem }: TabProps): JSX.Element {
   const [after, setAfter] = useState("0");
-  const [page, reload] = usePolled(() => api.get<Page>(`/v1/reports?after=${after}`), [after], say);
+  const [page, reload] = usePolled(() => api.get<Page>(`/v1/reports?after=${after}`), [after], showProblem);
 
   const actions = (report: Report): JSX.Element => {
     const { id, sender: user, conversation } = report;
@@ -47,34 +47,34 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
     const isOfMessage = conversation !== undefined;
     return (
       <>
-        <Action text={t("dismiss")} work={() => review({ deleteMessage: false })} say={say} />
+        <Action text={t("dismiss")} work={() => review({ deleteMessage: false })} showProblem={showProblem} />
         {isOfMessage && (
           <Action
             text={t("deleteMessage")}
             question={t("reallyDelete")}
             work={() => review({ deleteMessage: true })}
-            say={say}
+            showProblem={showProblem}
           />
         )}
         <Action
           text={t(isOfMessage ? "deleteAndDisable" : "disable")}
           question={t("reallyDisable", { user })}
           work={() => disable().then(() => review({ deleteMessage: isOfMessage }))}
-          say={say}
+          showProblem={showProblem}
         />
         {conversation?.startsWith("g:") && (
           <Action
             text={t("removeInGroup")}
             question={t("reallyRemove", { user })}
             work={() => review({ removeMessages: "REPORT_REMOVAL_GROUP" })}
-            say={say}
+            showProblem={showProblem}
           />
         )}
         <Action
           text={t("removeEverywhere")}
           question={t("reallyRemove", { user })}
           work={() => review({ removeMessages: "REPORT_REMOVAL_EVERYWHERE" })}
-          say={say}
+          showProblem={showProblem}
         />
       </>
     );
@@ -117,8 +117,10 @@ export function ReportsTab({ api, say }: TabProps): JSX.Element {
         rowKey={({ id }) => id}
         empty={t("noReports")}
       />
-      {after !== "0" && <Action text={t("oldest")} work={() => setAfter("0")} say={say} />}
-      {Boolean(page?.next) && <Action text={t("newer")} work={() => setAfter(page?.next ?? "0")} say={say} />}
+      {after !== "0" && <Action text={t("oldest")} work={() => setAfter("0")} showProblem={showProblem} />}
+      {Boolean(page?.next) && (
+        <Action text={t("newer")} work={() => setAfter(page?.next ?? "0")} showProblem={showProblem} />
+      )}
     </section>
   );
 }

@@ -8,7 +8,7 @@ import { Action } from "./kit/controls";
 import { timeColumn } from "./kit/format";
 import { countColumn, Detail, proseColumn } from "./kit/parts";
 import { StateMark, stateColumn, word } from "./kit/states";
-import { type Say, type TabProps, usePolled } from "./kit/tab";
+import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 
 /** The server API names these by word or by number. */
@@ -52,11 +52,11 @@ interface Note {
 }
 
 /** The list, and one room below it. */
-export function RoomsTab({ api, say }: TabProps): JSX.Element {
+export function RoomsTab({ api, showProblem }: TabProps): JSX.Element {
   const [rooms, reload] = usePolled(
     async () => (await api.room<{ rooms?: Room[] }>("ListRooms", {})).rooms ?? [],
     [],
-    say,
+    showProblem,
   );
   const [open, setOpen] = useState<string>();
   const columns: Column<Room>[] = [
@@ -70,7 +70,7 @@ export function RoomsTab({ api, say }: TabProps): JSX.Element {
           text={t("open")}
           label={t("openNamed", { name })}
           work={() => setOpen(open === name ? undefined : name)}
-          say={say}
+          showProblem={showProblem}
         />
       ),
     },
@@ -80,7 +80,7 @@ export function RoomsTab({ api, say }: TabProps): JSX.Element {
     <section aria-label={t("rooms")}>
       <Table label={t("rooms")} columns={columns} rows={rooms} rowKey={({ name }) => name} empty={t("noRooms")} />
       {open !== undefined && rooms?.some(({ name }) => name === open) && (
-        <RoomDetail key={open} api={api} say={say} room={open} closed={reload} />
+        <RoomDetail key={open} api={api} showProblem={showProblem} room={open} closed={reload} />
       )}
     </section>
   );
@@ -88,16 +88,16 @@ export function RoomsTab({ api, say }: TabProps): JSX.Element {
 
 function RoomDetail({
   api,
-  say,
+  showProblem,
   room,
   closed,
 }: {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   room: string;
   closed: () => Promise<void>;
 }): JSX.Element {
-  const [inside, reload] = usePolled(() => look(api, room), [room], say);
+  const [inside, reload] = usePolled(() => look(api, room), [room], showProblem);
   const act = (method: string, body: object) => () => api.room(method, { room, ...body }).then(reload);
   const unpin = (id: string) => () => api.ask("DELETE", `${notesPath(room)}/${encodeURIComponent(id)}`).then(reload);
 
@@ -111,7 +111,7 @@ function RoomDetail({
           text={t("mute")}
           label={t("muteOf", { track: trackName(track), identity })}
           work={act("MutePublishedTrack", { identity, track_sid: track.sid, muted: true })}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       )}
@@ -134,7 +134,7 @@ function RoomDetail({
           question={t("reallyRemove")}
           about={identity}
           work={act("RemoveParticipant", { identity })}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       ),
@@ -147,7 +147,14 @@ function RoomDetail({
     timeColumn(t("changed"), ({ updatedAt }) => updatedAt),
     {
       cell: ({ id }) => (
-        <Action text={t("unpin")} question={t("reallyUnpin")} about={id} work={unpin(id)} say={say} needs="moderator" />
+        <Action
+          text={t("unpin")}
+          question={t("reallyUnpin")}
+          about={id}
+          work={unpin(id)}
+          showProblem={showProblem}
+          needs="moderator"
+        />
       ),
     },
   ];
@@ -157,7 +164,7 @@ function RoomDetail({
       text={t("closeRoom")}
       question={t("reallyClose")}
       work={() => api.room("DeleteRoom", { room }).then(closed)}
-      say={say}
+      showProblem={showProblem}
       needs="moderator"
     />
   );

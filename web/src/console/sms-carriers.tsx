@@ -18,10 +18,14 @@ interface Budget {
 
 export function CarriersPane({
   api,
-  say,
+  showProblem,
   status: { carriers = [], countries = [], node, queued = 0 },
 }: PaneProps): JSX.Element {
-  const [today] = usePolled(() => api.get<{ budgets?: Budget[]; resetsAt?: string }>("/v1/sms/budgets"), [], say);
+  const [today] = usePolled(
+    () => api.get<{ budgets?: Budget[]; resetsAt?: string }>("/v1/sms/budgets"),
+    [],
+    showProblem,
+  );
   const enabled = countries.includes("*") ? t("all") : countries.join(", ") || t("none");
 
   return (

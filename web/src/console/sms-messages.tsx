@@ -9,7 +9,7 @@ import { shownColumn, timeColumn } from "./kit/format";
 import { MORE_ROWS, readPage, useLongList, withQuery } from "./kit/pages";
 import { countColumn, Detail, facts, numbered, proseColumn, shortColumn, submitOnChange } from "./kit/parts";
 import { stateColumn, word, wordChoices } from "./kit/states";
-import { type Say, usePolled } from "./kit/tab";
+import { type ShowProblem, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { causeOf, channelChoices, channelOf, money, type PaneProps, PhoneInput } from "./sms-parts";
 
@@ -43,12 +43,12 @@ interface Attempt {
   carrierIds?: string[];
 }
 
-export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps): JSX.Element {
+export function MessagesPane({ api, showProblem, status: { carriers = [] } }: PaneProps): JSX.Element {
   const [filter, setFilter] = useState({ to: "", status: "", channel: "" });
   const list = useLongList(
     (after) => readPage<Message>(api, withQuery(PATH, { ...filter, limit: MORE_ROWS, after }), "messages"),
     [filter],
-    say,
+    showProblem,
   );
   const [open, setOpen] = useState<string>();
 
@@ -63,14 +63,14 @@ export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps)
   };
   const buttons = ({ id, to, status }: Message) => (
     <>
-      <Action text={t("details")} about={to} work={() => setOpen(id)} say={say} />
+      <Action text={t("details")} about={to} work={() => setOpen(id)} showProblem={showProblem} />
       {["waiting", "scheduled"].includes(status) && (
         <Action
           text={t("cancel")}
           question={t("reallyCancel")}
           about={to}
           work={() => api.ask("DELETE", `${PATH}/${encodeURIComponent(id)}`).then(list.reload)}
-          say={say}
+          showProblem={showProblem}
         />
       )}
     </>
@@ -79,7 +79,7 @@ export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps)
   const empty = Object.values(filter).every((value) => value === "") ? t("noMessages") : t("noMessageMatches");
   return (
     <>
-      <Form action={t("sendTest")} work={send} say={say}>
+      <Form action={t("sendTest")} work={send} showProblem={showProblem}>
         <Field label={t("to")}>
           <PhoneInput name="to" required />
         </Field>
@@ -93,12 +93,12 @@ export function MessagesPane({ api, say, status: { carriers = [] } }: PaneProps)
         </Field>
       </Form>
       {open !== undefined && (
-        <MessageDetail key={open} api={api} say={say} id={open} close={() => setOpen(undefined)} />
+        <MessageDetail key={open} api={api} showProblem={showProblem} id={open} close={() => setOpen(undefined)} />
       )}
       <Form
         action={t("find")}
         work={(value) => setFilter({ to: value("to"), status: value("status"), channel: value("channel") })}
-        say={say}
+        showProblem={showProblem}
       >
         <Field label={t("phoneNumber")}>
           <PhoneInput name="to" />
@@ -146,16 +146,16 @@ function messageColumns(): Column<Message>[] {
 
 function MessageDetail({
   api,
-  say,
+  showProblem,
   id,
   close,
 }: {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   id: string;
   close: () => void;
 }): JSX.Element | null {
-  const [message] = usePolled(() => api.get<Message>(`${PATH}/${encodeURIComponent(id)}`), [id], say);
+  const [message] = usePolled(() => api.get<Message>(`${PATH}/${encodeURIComponent(id)}`), [id], showProblem);
   if (message === undefined) return null;
 
   const { to, country, kind, channel, durationS, status, cause, text, template, reference, attempts = [] } = message;
@@ -169,7 +169,11 @@ function MessageDetail({
     proseColumn(t("carrierIds"), ({ carrierIds = [] }) => carrierIds.join(" ")),
   ];
   return (
-    <Detail title={`${to}: ${word(status)}`} buttons={<Action text={t("close")} work={close} say={say} />} isChosen>
+    <Detail
+      title={`${to}: ${word(status)}`}
+      buttons={<Action text={t("close")} work={close} showProblem={showProblem} />}
+      isChosen
+    >
       <p class="about">
         {facts(
           causeOf(cause),

@@ -17,11 +17,11 @@ interface OptOut {
   since?: string;
 }
 
-export function OptOutsPane({ api, say }: PaneProps): JSX.Element {
+export function OptOutsPane({ api, showProblem }: PaneProps): JSX.Element {
   const list = useLongList(
     (after) => readPage<OptOut>(api, withQuery(PATH, { limit: MORE_ROWS, after }), "optOuts"),
     [],
-    say,
+    showProblem,
   );
   const add = async (value: (name: string) => string, form: HTMLFormElement) => {
     await api.ask("POST", PATH, { number: value("number") });
@@ -35,14 +35,20 @@ export function OptOutsPane({ api, say }: PaneProps): JSX.Element {
     timeColumn(t("since"), ({ since }) => since),
     {
       cell: ({ id, number }) => (
-        <Action text={t("remove")} question={t("reallySendAgain")} about={number} work={remove(id)} say={say} />
+        <Action
+          text={t("remove")}
+          question={t("reallySendAgain")}
+          about={number}
+          work={remove(id)}
+          showProblem={showProblem}
+        />
       ),
     },
   ];
 
   return (
     <>
-      <Form action={t("add")} work={add} say={say}>
+      <Form action={t("add")} work={add} showProblem={showProblem}>
         <Field label={t("phoneNumber")}>
           <PhoneInput name="number" required />
         </Field>

@@ -5,7 +5,7 @@ import type { Api } from "../core/api";
 import { locale } from "../core/words";
 import { t } from "../words/console-tabs";
 import { word } from "./kit/states";
-import type { Say } from "./kit/tab";
+import type { ShowProblem } from "./kit/tab";
 
 /** `GET /v1/sms/status`. */
 export interface Status {
@@ -32,7 +32,7 @@ export interface Carrier {
 /** What a part of the tab is given. */
 export interface PaneProps {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   status: Status;
 }
 

@@ -8,7 +8,7 @@ import { timeColumn } from "./kit/format";
 import { readPage } from "./kit/pages";
 import { Detail, facts, proseColumn } from "./kit/parts";
 import { stateColumn, word, wordChoices } from "./kit/states";
-import { type Say, usePolled } from "./kit/tab";
+import { type ShowProblem, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { channelChoices, channelOf, type PaneProps } from "./sms-parts";
 
@@ -36,9 +36,9 @@ export function ReviewPane(props: PaneProps): JSX.Element {
   );
 }
 
-function ReviewList({ api, say, name }: PaneProps & { name: "signatures" | "templates" }): JSX.Element {
+function ReviewList({ api, showProblem, name }: PaneProps & { name: "signatures" | "templates" }): JSX.Element {
   const hasKinds = name === "templates";
-  const [page, reload] = usePolled(() => readPage<Item>(api, `/v1/sms/${name}`, name), [name], say);
+  const [page, reload] = usePolled(() => readPage<Item>(api, `/v1/sms/${name}`, name), [name], showProblem);
   const items = page && [...page.rows].sort((a, b) => Number(b.status === "waiting") - Number(a.status === "waiting"));
   const [refusing, setRefusing] = useState<string>();
   const editor = useRef<HTMLFormElement>(null);
@@ -65,18 +65,23 @@ function ReviewList({ api, say, name }: PaneProps & { name: "signatures" | "temp
   const buttons = (item: Item) => (
     <>
       {item.status !== "approved" && (
-        <Action text={t("approve")} about={item.id} work={() => review(item.id, "approved")} say={say} />
+        <Action
+          text={t("approve")}
+          about={item.id}
+          work={() => review(item.id, "approved")}
+          showProblem={showProblem}
+        />
       )}
       {item.status !== "refused" && (
-        <Action text={t("refuse")} about={item.id} work={() => setRefusing(item.id)} say={say} />
+        <Action text={t("refuse")} about={item.id} work={() => setRefusing(item.id)} showProblem={showProblem} />
       )}
-      <Action text={t("edit")} about={item.id} work={() => fill(editor.current, item)} say={say} />
+      <Action text={t("edit")} about={item.id} work={() => fill(editor.current, item)} showProblem={showProblem} />
       <Action
         text={t("delete")}
         question={t("reallyDelete")}
         about={item.id}
         work={() => api.ask("DELETE", path(item.id)).then(reload)}
-        say={say}
+        showProblem={showProblem}
       />
     </>
   );
@@ -97,10 +102,15 @@ function ReviewList({ api, say, name }: PaneProps & { name: "signatures" | "temp
           action={t(hasKinds ? "refuseTemplate" : "refuseSignature")}
           refuse={(reason) => review(refusing, "refused", reason)}
           keep={() => setRefusing(undefined)}
-          say={say}
+          showProblem={showProblem}
         />
       )}
-      <Form action={t(hasKinds ? "saveTemplate" : "saveSignature")} work={save} say={say} formRef={editor}>
+      <Form
+        action={t(hasKinds ? "saveTemplate" : "saveSignature")}
+        work={save}
+        showProblem={showProblem}
+        formRef={editor}
+      >
         <Field label={t("id")}>
           <input
             name="item"
@@ -151,10 +161,10 @@ interface RefusalProps {
   action: string;
   refuse: (reason: string) => Promise<void>;
   keep: () => void;
-  say: Say;
+  showProblem: ShowProblem;
 }
 
-function RefusalForm({ id, action, refuse, keep, say }: RefusalProps): JSX.Element {
+function RefusalForm({ id, action, refuse, keep, showProblem }: RefusalProps): JSX.Element {
   const reason = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => reason.current?.focus(), []);
 
@@ -162,8 +172,8 @@ function RefusalForm({ id, action, refuse, keep, say }: RefusalProps): JSX.Eleme
     <Form
       action={action}
       work={(value) => refuse(value("reason"))}
-      say={say}
-      after={<Action text={t("cancel")} work={keep} say={say} />}
+      showProblem={showProblem}
+      after={<Action text={t("cancel")} work={keep} showProblem={showProblem} />}
     >
       <Field label={t("reasonForRefusing", { id })}>
         <input ref={reason} name="reason" required dir="auto" autocomplete="off" />

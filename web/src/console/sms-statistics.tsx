@@ -28,10 +28,10 @@ interface Sum {
   rows: Counters[];
 }
 
-export function StatisticsPane({ api, say }: PaneProps): JSX.Element {
+export function StatisticsPane({ api, showProblem }: PaneProps): JSX.Element {
   const [days, setDays] = useState(7);
   const [group, setGroup] = useState<Group>("carrier");
-  const [rows] = usePolled(() => read(api, days), [days], say);
+  const [rows] = usePolled(() => read(api, days), [days], showProblem);
   const periods: [string, string][] = [
     ["7", t("dayCount", { count: 7 })],
     ["1", t("today")],

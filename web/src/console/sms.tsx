@@ -12,8 +12,8 @@ import { ReviewPane } from "./sms-review";
 import { StatisticsPane } from "./sms-statistics";
 
 /** The tab. It shows one pane at a time. */
-export function SmsTab({ api, say }: TabProps): JSX.Element {
-  const [status] = usePolled(() => api.get<Status>("/v1/sms/status"), [], say);
+export function SmsTab({ api, showProblem }: TabProps): JSX.Element {
+  const [status] = usePolled(() => api.get<Status>("/v1/sms/status"), [], showProblem);
   const panes: [title: string, ComponentType<PaneProps>][] = [
     [t("messages"), MessagesPane],
     [t("carriersAndBudgets"), CarriersPane],
@@ -23,7 +23,7 @@ export function SmsTab({ api, say }: TabProps): JSX.Element {
   ];
   const [chosen, setChosen] = useState(t("messages"));
   const choose = (title: string) => {
-    say(undefined);
+    showProblem(undefined);
     setChosen(title);
   };
   const warning = status && warningOf(status);
@@ -50,7 +50,7 @@ export function SmsTab({ api, say }: TabProps): JSX.Element {
             ([title, Pane]) =>
               title === chosen && (
                 <section key={title} aria-label={title}>
-                  <Pane api={api} say={say} status={status} />
+                  <Pane api={api} showProblem={showProblem} status={status} />
                 </section>
               ),
           )}

@@ -25,12 +25,12 @@ export function StreamsTab(props: TabProps): JSX.Element {
   );
 }
 
-function AllStreams({ api, say }: TabProps): JSX.Element {
+function AllStreams({ api, showProblem }: TabProps): JSX.Element {
   const load = async () => {
     const { lives = [] } = await api.get<{ lives?: LiveStream[] }>("/v1/streams");
     return lives.sort((a, b) => (a.stream < b.stream ? -1 : 1));
   };
-  const [lives, reload] = usePolled(load, [], say);
+  const [lives, reload] = usePolled(load, [], showProblem);
   const columns: Column<LiveStream>[] = [
     shortColumn(
       t("stream"),
@@ -42,7 +42,7 @@ function AllStreams({ api, say }: TabProps): JSX.Element {
     countColumn(t("viewers"), ({ viewers }) => viewers),
     { title: t("node"), value: ({ node }) => node },
     timeColumn(t("since"), ({ session }) => session?.startedAt),
-    { cell: (live) => <StreamButtons api={api} say={say} live={live} stopped={reload} /> },
+    { cell: (live) => <StreamButtons api={api} showProblem={showProblem} live={live} stopped={reload} /> },
   ];
 
   // Targets, a failover and bans can be set before a stream is live, so any can be opened.
@@ -55,13 +55,13 @@ function AllStreams({ api, say }: TabProps): JSX.Element {
         rowKey={({ stream }) => stream}
         empty={t("nothingLive")}
       />
-      <Form action={t("open")} work={(value) => location.assign(`#live/${value("stream")}`)} say={say}>
+      <Form action={t("open")} work={(value) => location.assign(`#live/${value("stream")}`)} showProblem={showProblem}>
         <Field label={t("anyStream")}>
           <input name="stream" required pattern={NAME_PATTERN} autocapitalize="none" />
         </Field>
       </Form>
-      <Edges api={api} say={say} />
-      <Bans api={api} say={say} />
+      <Edges api={api} showProblem={showProblem} />
+      <Bans api={api} showProblem={showProblem} />
     </>
   );
 }

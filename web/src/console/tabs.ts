@@ -9,6 +9,8 @@ import { OverviewTab } from "./overview";
 export interface Tab {
   /** Its address is `#name`. */
   name: string;
+  /** A released address, which bookmarks still have. */
+  formerName?: string;
   title: () => string;
   /** It heeds the range of time, so the page offers the choice; `below`: only at `#name/..`. */
   hasRange?: boolean | "below";
@@ -43,5 +45,10 @@ export const TABS: Tab[] = [
     title: () => t("tabOperators"),
     load: async () => (await import("./operators/tab")).OperatorsTab,
   },
-  { name: "trail", title: () => t("tabTrail"), load: async () => (await import("./operators/trail-tab")).TrailTab },
+  {
+    name: "audit-log",
+    formerName: "trail",
+    title: () => t("tabAuditLog"),
+    load: async () => (await import("./operators/audit-log-tab")).AuditLogTab,
+  },
 ];

@@ -23,14 +23,14 @@ export function TasksTab(props: TabProps): JSX.Element {
   );
 }
 
-function AllTasks({ api, say }: TabProps): JSX.Element {
+function AllTasks({ api, showProblem }: TabProps): JSX.Element {
   const [state, setState] = useState("");
-  const list = usePager<Task>(api, say, "/v1/tasks", "tasks", { state });
+  const list = usePager<Task>(api, showProblem, "/v1/tasks", "tasks", { state });
 
   return (
     <>
       <Drawer title={t("templatesAndOrchestrations")}>
-        <Catalog api={api} say={say} />
+        <Catalog api={api} showProblem={showProblem} />
       </Drawer>
       <div class="row-form">
         <Field label={t("state")}>
@@ -39,14 +39,14 @@ function AllTasks({ api, say }: TabProps): JSX.Element {
           </select>
         </Field>
       </div>
-      <TaskTable api={api} say={say} tasks={list.rows} changed={list.reload} />
+      <TaskTable api={api} showProblem={showProblem} tasks={list.rows} changed={list.reload} />
       {list.buttons}
     </>
   );
 }
 
-function OneTask({ api, say, path: id }: TabProps): JSX.Element {
-  const [task, reload] = usePolled(() => api.get<Task>(`/v1/tasks/${encodeURIComponent(id)}`), [id], say);
+function OneTask({ api, showProblem, path: id }: TabProps): JSX.Element {
+  const [task, reload] = usePolled(() => api.get<Task>(`/v1/tasks/${encodeURIComponent(id)}`), [id], showProblem);
   const steps = numbered(task?.steps);
   const made = ({ files }: Step) =>
     [...new Set(files.map(({ role, object }) => (object ? placeName(object) : role)))].join("\n");
@@ -64,7 +64,7 @@ function OneTask({ api, say, path: id }: TabProps): JSX.Element {
   return (
     <div class="stack">
       <a href="#tasks">{t("allTasks")}</a>
-      <TaskTable api={api} say={say} tasks={task && [task]} changed={reload} />
+      <TaskTable api={api} showProblem={showProblem} tasks={task && [task]} changed={reload} />
       <Table label={t("steps")} columns={columns} rows={steps} rowKey={({ place }) => place} empty="" />
       {steps?.map(
         ({ report, place }) =>

@@ -59,16 +59,16 @@ function Console({
 }: Options & { api: Api; gone: Gone; address: string }): JSX.Element {
   const tabs = TABS.filter(({ name }) => offers?.(name) ?? true);
   const [name, ...rest] = address.split("/");
-  const tab = tabs.find((one) => one.name === name) ?? tabs[0];
+  const tab = tabs.find((one) => one.name === name || one.formerName === name) ?? tabs[0];
 
   // A problem belongs to the page on which it arose.
-  const [said, setSaid] = useState<{ address: string; problem: unknown }>();
-  useEffect(() => setSaid((last) => (last?.address === address ? last : undefined)), [address]);
-  const say = useCallback(
-    (problem: unknown) => (isAboutToken(problem) ? gone(problem) : setSaid({ address, problem })),
+  const [lastProblem, setLastProblem] = useState<{ address: string; problem: unknown }>();
+  useEffect(() => setLastProblem((last) => (last?.address === address ? last : undefined)), [address]);
+  const showProblem = useCallback(
+    (problem: unknown) => (isAboutToken(problem) ? gone(problem) : setLastProblem({ address, problem })),
     [gone, address],
   );
-  const problem = said?.address === address ? said.problem : undefined;
+  const problem = lastProblem?.address === address ? lastProblem.problem : undefined;
 
   const [health, healthProblem] = useHealth(api);
   useEffect(() => {
@@ -116,7 +116,16 @@ function Console({
         {(tab?.hasRange === "below" ? rest.length > 0 : tab?.hasRange) && (
           <RangePicker range={range} choose={setRange} />
         )}
-        {tab && <LoadedTab key={tab.name} tab={tab} api={api} say={say} path={decoded(rest.join("/"))} range={range} />}
+        {tab && (
+          <LoadedTab
+            key={tab.name}
+            tab={tab}
+            api={api}
+            showProblem={showProblem}
+            path={decoded(rest.join("/"))}
+            range={range}
+          />
+        )}
       </main>
       <Drawn make={footer} />
     </>

@@ -1,4 +1,4 @@
-// The way to a ticket: a token from a link, the form or a `--dev` node, and then the room's door.
+// The way to a ticket: a token from a link, the form or a `--dev` node, and then the room's admission.
 
 import { ownBase, PREFIX } from "../core/base";
 import { inviteLink } from "../core/options";
@@ -41,9 +41,9 @@ export interface Patience {
   signal: AbortSignal;
 }
 
-type DoorState = "admitted" | "waiting" | "locked" | "denied" | "removed";
+type Verdict = "admitted" | "waiting" | "locked" | "denied" | "removed";
 /** `status` is 0 when no node answered. */
-type Answer = { state: DoorState; token?: string } | { state: "failed"; status: number; body: string };
+type Answer = { state: Verdict; token?: string } | { state: "failed"; status: number; body: string };
 
 let devIdentity: Promise<string> | undefined;
 let device: string | undefined;
@@ -59,7 +59,7 @@ export function keepToken(token: string): void {
   keepForTab(`token.${tokenRoom(token) ?? ""}`, token);
 }
 
-/** Gets a ticket that the room's door will let in. */
+/** Gets a ticket that the room will admit. */
 export async function admission(applicant: Applicant, patience: Patience): Promise<Ticket | JoinFailure> {
   const { token, room, name } = applicant;
   guestLink = undefined;
@@ -79,7 +79,7 @@ export async function admission(applicant: Applicant, patience: Patience): Promi
 
 async function byLink(link: string, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
   const room = tokenRoom(link) ?? "";
-  const answer = await waitAtDoor(link, { name, device: deviceSecret() }, patience);
+  const answer = await waitForAdmission(link, { name, device: deviceSecret() }, patience);
   if (answer === undefined) return { kind: "cancelled" };
 
   if (answer.state === "admitted") {
@@ -92,7 +92,7 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
 
   // The end of a link does not end the call of those who came by it, not even when they reload.
   const earlier = keptForTab(`token.${room}`);
-  const again = earlier === undefined ? undefined : await waitAtDoor(earlier, { name }, patience);
+  const again = earlier === undefined ? undefined : await waitForAdmission(earlier, { name }, patience);
   if (patience.signal.aborted) return { kind: "cancelled" };
   if (earlier !== undefined && again?.state === "admitted") return pastedTicket(earlier);
   return { kind: "problem", problem: refusalProblem("linkOver"), isFinal: true };
@@ -100,15 +100,19 @@ async function byLink(link: string, name: string, patience: Patience): Promise<T
 
 async function byTicket(ticket: Ticket, name: string, patience: Patience): Promise<Ticket | JoinFailure> {
   if (tokenRoom(ticket.token) === undefined) return ticket;
-  const answer = await waitAtDoor(ticket.token, { name }, patience);
+  const answer = await waitForAdmission(ticket.token, { name }, patience);
   if (answer === undefined) return { kind: "cancelled" };
 
-  // The join itself asks the door too, and explains what is wrong with a token.
+  // The join itself checks admission too, and explains what is wrong with a token.
   return answer.state === "admitted" || answer.state === "failed" ? ticket : failure(answer);
 }
 
 /** Knocks until a host has decided; undefined if the user gives up first. */
-async function waitAtDoor(token: string, fields: object, { waiting, signal }: Patience): Promise<Answer | undefined> {
+async function waitForAdmission(
+  token: string,
+  fields: object,
+  { waiting, signal }: Patience,
+): Promise<Answer | undefined> {
   const withdraw = () => void knock(token, { ...fields, cancel: true });
   let answer = await knock(token, fields);
   if (answer.state !== "waiting") return answer;

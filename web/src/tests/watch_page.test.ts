@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LiveMessage } from "@stoa/im";
-import { readCard } from "../watch/card";
+import { readDetails } from "../watch/details";
 import { withBatch } from "../watch/chat/lines";
 import { durationText, noticeOf } from "../watch/notice";
 import { embedCode, parsePlace, sharedLink } from "../watch/place";
@@ -17,7 +17,7 @@ test("a stream that is not live says when it starts, that it is late, or how lon
     const wire = Object.fromEntries(
       Object.entries(times).map(([name, minutes]) => [name, String(NOW + minutes * MINUTE)]),
     );
-    return noticeOf({ kind: "waiting" }, readCard(wire), NOW)?.advice ?? "";
+    return noticeOf({ kind: "waiting" }, readDetails(wire), NOW)?.advice ?? "";
   };
   assert.match(advice({ startsAt: 20 }), /^Starts .*\(in 20 minutes\)\.$/);
   assert.match(advice({ startsAt: -20 }), /^Announced for /);
@@ -28,10 +28,10 @@ test("a stream that is not live says when it starts, that it is late, or how lon
 });
 
 test("a call's name outlasts its stream and its chat does not, and a stream that takes its name has neither", () => {
-  const ofCall = readCard({ call: true, chat: true, room: "hall", live: true });
-  assert.equal(readCard({ room: "stoa.stream.show" }, ofCall).room, "hall");
-  assert.equal(readCard({ room: "stoa.stream.show" }, ofCall).chat, false);
-  assert.equal(readCard({ room: "stoa.stream.show", live: true }, ofCall).chat, false);
+  const ofCall = readDetails({ call: true, chat: true, room: "hall", live: true });
+  assert.equal(readDetails({ room: "stoa.stream.show" }, ofCall).room, "hall");
+  assert.equal(readDetails({ room: "stoa.stream.show" }, ofCall).chat, false);
+  assert.equal(readDetails({ room: "stoa.stream.show", live: true }, ofCall).chat, false);
 });
 
 test("what is shared has the signature but no ticket, and a title stays inside its attribute", () => {

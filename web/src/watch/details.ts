@@ -1,4 +1,4 @@
-// A stream's card: its title, its times and its viewers.
+// A stream's details: title, times and viewers.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PREFIX } from "../core/base";
@@ -11,7 +11,7 @@ const READ_EVERY_MS_MAX = 160_000;
 const FIRST_AGAIN_MS = 2_000;
 
 /** What the server tells a viewer. Times are milliseconds since 1970; 0: there is none. */
-export interface Card {
+export interface StreamDetails {
   title: string;
   description: string;
   startsAt: number;
@@ -30,7 +30,7 @@ export interface Card {
 
 type Times = "startsAt" | "startedAt" | "endedAt";
 /** The API leaves out what is empty, and writes times as strings. */
-type WireCard = Partial<Omit<Card, Times> & Record<Times, string>>;
+type WireDetails = Partial<Omit<StreamDetails, Times> & Record<Times, string>>;
 
 const EMPTY = {
   title: "",
@@ -43,27 +43,30 @@ const EMPTY = {
   reminderToken: "",
 };
 
-/** The card after an answer. A call's name outlasts its stream; its chat ends with it. */
-export function readCard(wire: WireCard, before?: Card): Card {
+/** The details after an answer. A call's name outlasts its stream; its chat ends with it. */
+export function readDetails(wire: WireDetails, before?: StreamDetails): StreamDetails {
   const times = {
     startsAt: Number(wire.startsAt ?? 0),
     startedAt: Number(wire.startedAt ?? 0),
     endedAt: Number(wire.endedAt ?? 0),
   };
-  const card = { ...EMPTY, ...wire, ...times };
-  return before?.call === true && !card.call && !card.live
-    ? { ...card, call: true, chat: false, room: before.room }
-    : card;
+  const details = { ...EMPTY, ...wire, ...times };
+  return before?.call === true && !details.call && !details.live
+    ? { ...details, call: true, chat: false, room: before.room }
+    : details;
 }
 
-/** The path of a stream's card, without a signature. */
-export function cardPath(place: Place): string {
+/**
+ * The path of a stream's details, without a signature. It has the released name, which the older nodes of a cluster
+ * that is being upgraded know too.
+ */
+export function detailsPath(place: Place): string {
   return `/v1/streams/${encodeURIComponent(place.stream)}/card`;
 }
 
-/** The newest card. It is read again while the page is in sight, and at once when `occasion` changes. */
-export function useCard(place: Place, occasion: string): Card | undefined {
-  const [card, setCard] = useState<Card>();
+/** The newest details. They are read again while the page is in sight, and at once when `occasion` changes. */
+export function useDetails(place: Place, occasion: string): StreamDetails | undefined {
+  const [details, setDetails] = useState<StreamDetails>();
   const pace = useRef({ everyMs: READ_EVERY_MS, isAnswered: false }).current;
 
   useEffect(() => {
@@ -71,14 +74,14 @@ export function useCard(place: Place, occasion: string): Card | undefined {
     let timer: ReturnType<typeof setTimeout> | undefined;
 
     const read = async (): Promise<void> => {
-      const answer = await fetch(signed(PREFIX + cardPath(place), place.signature), { signal: over.signal });
+      const answer = await fetch(signed(PREFIX + detailsPath(place), place.signature), { signal: over.signal });
       if (answer.status === 429) pace.everyMs = Math.min(READ_EVERY_MS_MAX, 2 * pace.everyMs);
-      // The player says why a link is refused. One that expires while it plays keeps its last card.
+      // The player says why a link is refused. One that expires while it plays keeps its last details.
       pace.isAnswered ||= answer.status < 500 && answer.status !== 429;
       if (!answer.ok) return;
 
-      const wire = (await answer.json()) as WireCard;
-      setCard((before) => readCard(wire, before));
+      const wire = (await answer.json()) as WireDetails;
+      setDetails((before) => readDetails(wire, before));
     };
     const poll = async (isFirst: boolean): Promise<void> => {
       if (isFirst || !document.hidden || !pace.isAnswered) await read().catch(() => {});
@@ -93,5 +96,5 @@ export function useCard(place: Place, occasion: string): Card | undefined {
     };
   }, [occasion]);
 
-  return card;
+  return details;
 }

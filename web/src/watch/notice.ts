@@ -3,7 +3,7 @@
 import type { Problem } from "../core/problem";
 import { locale } from "../core/words";
 import { t } from "../words/watch";
-import type { Card } from "./card";
+import type { StreamDetails } from "./details";
 import type { State } from "./player";
 
 const MINUTE_MS = 60_000;
@@ -11,7 +11,7 @@ const MINUTE_MS = 60_000;
 const LATE_MS_MAX = 3 * 60 * MINUTE_MS;
 
 /** The notice for a state; undefined while the video plays. */
-export function noticeOf(state: State, card: Card | undefined, now: number): Problem | undefined {
+export function noticeOf(state: State, details: StreamDetails | undefined, now: number): Problem | undefined {
   switch (state.kind) {
     case "playing":
       return undefined;
@@ -23,7 +23,7 @@ export function noticeOf(state: State, card: Card | undefined, now: number): Pro
       return state.problem;
     case "waiting":
     case "ended":
-      return offAir(state.kind === "ended", card, now);
+      return offAir(state.kind === "ended", details, now);
   }
 }
 
@@ -40,8 +40,8 @@ export function durationText(ms: number): string {
   return new Intl.ListFormat(locale(), { type: "unit", style: "narrow" }).format(texts);
 }
 
-function offAir(wasSeen: boolean, card: Card | undefined, now: number): Problem {
-  const { startsAt = 0, startedAt = 0, endedAt = 0 } = card ?? {};
+function offAir(wasSeen: boolean, details: StreamDetails | undefined, now: number): Problem {
+  const { startsAt = 0, startedAt = 0, endedAt = 0 } = details ?? {};
   const begins =
     startsAt > now ? t("begins", { date: dateText(startsAt), relative: relativeText(startsAt - now) }) : undefined;
 

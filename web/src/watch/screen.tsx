@@ -6,7 +6,7 @@ import { Icon } from "../core/preact";
 import type { Problem } from "../core/problem";
 import { t } from "../words/watch";
 import { Bar } from "./bar";
-import type { Card } from "./card";
+import type { StreamDetails } from "./details";
 import { handleKey } from "./keys";
 import { noticeOf } from "./notice";
 import { Slot, usePart } from "./parts";
@@ -17,12 +17,12 @@ const CALM_AFTER_MS = 3_000;
 
 interface Props {
   playback: Playback;
-  card: Card | undefined;
+  details: StreamDetails | undefined;
   /** What is offered while the stream is not live. */
   children: ComponentChildren;
 }
 
-export function Screen({ playback, card, children }: Props): JSX.Element {
+export function Screen({ playback, details, children }: Props): JSX.Element {
   const { video, player, past } = playback;
   const { state, silenced, blocked } = player;
   const screen = useRef<HTMLDivElement>(null);
@@ -31,7 +31,7 @@ export function Screen({ playback, card, children }: Props): JSX.Element {
   const stats = usePart(() => import("./figures"), hasStats);
   const captions = usePart(() => import("./captions"), playback.hasCaptions);
   const upscaler = usePart(() => import("./upscale"), playback.isSharpened);
-  const isStarting = state.kind === "connecting" && card?.live === true && !past.isOpen;
+  const isStarting = state.kind === "connecting" && details?.live === true && !past.isOpen;
   const still = usePart(() => import("./still"), isStarting);
 
   const isPlaying = state.kind === "playing";
@@ -39,7 +39,7 @@ export function Screen({ playback, card, children }: Props): JSX.Element {
   const isOffAir = state.kind === "waiting" || state.kind === "ended";
   const notice: Problem | undefined = isSoundOnly
     ? { title: t("audioOnly"), advice: t("noVideo") }
-    : noticeOf(state, card, Date.now());
+    : noticeOf(state, details, Date.now());
 
   return (
     <div

@@ -7,7 +7,7 @@ import { brand, languagePicker } from "../core/parts";
 import { Icon } from "../core/preact";
 import type { Ticket } from "../core/ticket";
 import { t } from "../words/watch";
-import { type Card, useCard } from "./card";
+import { type StreamDetails, useDetails } from "./details";
 import type { Chat } from "./chat/chat";
 import { durationText } from "./notice";
 import { Slot, usePart, useRedraw } from "./parts";
@@ -39,15 +39,16 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
 
   const { kind } = playback.player.state;
   const [edits, setEdits] = useState(0);
-  const card = useCard(place, `${kind} ${edits}`);
-  const title = card?.title || (card?.call && !card.room.startsWith("stoa.stream.") ? card.room : place.stream);
+  const details = useDetails(place, `${kind} ${edits}`);
+  const title =
+    details?.title || (details?.call && !details.room.startsWith("stoa.stream.") ? details.room : place.stream);
   useEffect(() => {
     document.title = [title, ...(kind === "playing" ? [t("live")] : []), brandName()].join(" · ");
   }, [title, kind]);
 
   const [note, setNote] = useState(firstNote);
   const [chat, setChat] = useState<Chat>();
-  const chatRoom = card?.chat ? card.room : undefined;
+  const chatRoom = details?.chat ? details.room : undefined;
   const talk = usePart(() => import("./chat/panel"), chatRoom !== undefined);
   useEffect(() => {
     const opened =
@@ -58,13 +59,13 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
     return () => opened?.close();
   }, [talk, chatRoom]);
   useEffect(() => {
-    if (card?.chat) chat?.enterIfRefused();
-  }, [card]);
+    if (details?.chat) chat?.enterIfRefused();
+  }, [details]);
 
   const [dialog, setDialog] = useState<"share" | "edit">();
   const share = usePart(() => import("./dialogs/share"), dialog === "share");
   const edit = usePart(() => import("./dialogs/edit"), dialog === "edit");
-  const reminder = usePart(() => import("./reminder"), Boolean(card?.reminderToken) && "PushManager" in window);
+  const reminder = usePart(() => import("./reminder"), Boolean(details?.reminderToken) && "PushManager" in window);
   const close = (): void => setDialog(undefined);
 
   return (
@@ -75,15 +76,15 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
       </header>
       <main class="watch-main">
         <div class="watch-stage">
-          <Screen playback={playback} card={card}>
-            {reminder && card?.reminderToken && <reminder.TellMe place={place} token={card.reminderToken} />}
+          <Screen playback={playback} details={details}>
+            {reminder && details?.reminderToken && <reminder.TellMe place={place} token={details.reminderToken} />}
           </Screen>
           <div class="watch-row">
             <div class="watch-name">
               <h1 dir="auto">{title}</h1>
-              {kind === "playing" && <Facts card={card} />}
+              {kind === "playing" && <Facts details={details} />}
             </div>
-            {talk && chat && <talk.ChatButtons chat={chat} canAsk={card?.call === true} />}
+            {talk && chat && <talk.ChatButtons chat={chat} canAsk={details?.call === true} />}
             <button type="button" class="quiet" hidden={kind === "refused"} onClick={() => setDialog("share")}>
               <Icon name="link" />
               {t("share")}
@@ -91,7 +92,7 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
             <button
               type="button"
               class="quiet"
-              hidden={hostToken === undefined || card?.call !== false}
+              hidden={hostToken === undefined || details?.call !== false}
               onClick={() => setDialog("edit")}
             >
               {t("edit")}
@@ -100,17 +101,23 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
           <p class="watch-note" role="status">
             {note}
           </p>
-          {card?.description && (
+          {details?.description && (
             // biome-ignore lint/a11y/noNoninteractiveTabindex: a long text scrolls, also by keyboard
             <p class="watch-description" dir="auto" tabIndex={0}>
-              {card.description}
+              {details.description}
             </p>
           )}
         </div>
         {talk && chat && <talk.ChatPanel chat={chat} />}
         {dialog === "share" && share && <share.Share place={place} title={title} close={close} />}
-        {dialog === "edit" && edit && card && hostToken && (
-          <edit.Edit place={place} card={card} token={hostToken} saved={() => setEdits(edits + 1)} close={close} />
+        {dialog === "edit" && edit && details && hostToken && (
+          <edit.Edit
+            place={place}
+            details={details}
+            token={hostToken}
+            saved={() => setEdits(edits + 1)}
+            close={close}
+          />
         )}
       </main>
     </>
@@ -118,13 +125,13 @@ export function WatchView({ place, hostToken, note: firstNote, invited }: Props)
 }
 
 /** That it is live, for how many and since when. */
-function Facts({ card }: { card: Card | undefined }): JSX.Element {
+function Facts({ details }: { details: StreamDetails | undefined }): JSX.Element {
   return (
     <p class="watch-facts">
       <span class="watch-live">{t("live")}</span>
       {/* The server counts this viewer a moment later. */}
-      {card && <span class="watch-people">{t("watching", { count: Math.max(1, card.viewers) })}</span>}
-      {card?.live && <span>{t("liveFor", { duration: durationText(Date.now() - card.startedAt) })}</span>}
+      {details && <span class="watch-people">{t("watching", { count: Math.max(1, details.viewers) })}</span>}
+      {details?.live && <span>{t("liveFor", { duration: durationText(Date.now() - details.startedAt) })}</span>}
     </p>
   );
 }

@@ -3,7 +3,7 @@
 import { Track } from "livekit-client";
 import type { JSX } from "preact";
 import { Refusal } from "../../core/api";
-import { removeAndBlock, setMutedByHost } from "../../door/hosts";
+import { removeAndBlock, setMutedByHost } from "../../admission/hosts";
 import { t } from "../../words/meeting";
 import type { CallContext, Feature, MenuItem } from "../features";
 import { HAND } from "../hands";

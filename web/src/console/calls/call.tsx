@@ -23,10 +23,10 @@ interface Loaded {
   hasMore: boolean;
 }
 
-export function CallView({ api, say, path }: TabProps): JSX.Element {
+export function CallView({ api, showProblem, path }: TabProps): JSX.Element {
   const url = `/v1/history/calls/${encodeURIComponent(path)}`;
   const pages = useRef(1);
-  const [loaded, reload] = usePolled(() => load(api, url, pages.current), [url], say, EVERY_MS);
+  const [loaded, reload] = usePolled(() => load(api, url, pages.current), [url], showProblem, EVERY_MS);
 
   // The link that led here is gone, and the focus with it.
   const back = useRef<HTMLAnchorElement>(null);
@@ -34,7 +34,7 @@ export function CallView({ api, say, path }: TabProps): JSX.Element {
 
   const loadMore = (): void => {
     pages.current += 1;
-    reload().catch(say);
+    reload().catch(showProblem);
   };
   const participants = participantsOf(loaded?.sessions ?? []);
 
@@ -47,7 +47,13 @@ export function CallView({ api, say, path }: TabProps): JSX.Element {
         <>
           <Heading call={loaded.call} />
           <Incidents incidents={incidentsOf(participants)} />
-          <Timeline api={api} say={say} url={url} participants={participants} span={spanOf(loaded.call, Date.now())} />
+          <Timeline
+            api={api}
+            showProblem={showProblem}
+            url={url}
+            participants={participants}
+            span={spanOf(loaded.call, Date.now())}
+          />
           {loaded.hasMore && (
             <button type="button" class="quiet small" onClick={loadMore}>
               {t("moreParticipants")}

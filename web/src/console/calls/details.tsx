@@ -5,7 +5,7 @@ import type { Api } from "../../core/api";
 import { t } from "../../words/history";
 import { Chart, type Line } from "../kit/chart";
 import { amount, shownColumn } from "../kit/format";
-import { type Say, usePolled } from "../kit/tab";
+import { type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { clock, device, duration, percent, reason } from "./describe";
 import { type Participant, pointsOf, resolutionOf, type Sample, type Session, type Span, staysOf } from "./model";
@@ -18,14 +18,14 @@ const RECEIVED_HUE = 200;
 
 interface Props {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   /** The call in the API. */
   url: string;
   span: Span;
   participant: Participant;
 }
 
-export function Details({ api, say, url, span, participant }: Props): JSX.Element {
+export function Details({ api, showProblem, url, span, participant }: Props): JSX.Element {
   const load = async (): Promise<Sample[]> => {
     const charted = participant.sessions.slice(-CHARTED_MAX);
     const sessions = await Promise.all(
@@ -33,7 +33,7 @@ export function Details({ api, say, url, span, participant }: Props): JSX.Elemen
     );
     return sessions.flatMap(({ samples = [] }) => samples);
   };
-  const [samples] = usePolled(load, [participant.identity], say, EVERY_MS);
+  const [samples] = usePolled(load, [participant.identity], showProblem, EVERY_MS);
 
   return (
     <div class="calls-details">

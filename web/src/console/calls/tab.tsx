@@ -40,13 +40,13 @@ export function HistoryTab(props: TabProps): JSX.Element {
 
 function CallList({
   api,
-  say,
+  showProblem,
   search,
   setSearch,
 }: TabProps & { search: Search; setSearch: (search: Search) => void }): JSX.Element {
   const { room, identity, cursors } = search;
   const query = String(new URLSearchParams({ room, identity, after: cursors.at(-1) ?? "" }));
-  const [page] = usePolled(() => api.get<CallPage>(`/v1/history/calls?${query}`), [query], say);
+  const [page] = usePolled(() => api.get<CallPage>(`/v1/history/calls?${query}`), [query], showProblem);
 
   const next = page?.next;
   const isSearching = room !== "" || identity !== "";
@@ -55,7 +55,7 @@ function CallList({
 
   return (
     <section class="calls" aria-label={t("calls")}>
-      <Form action={t("find")} work={find} say={say}>
+      <Form action={t("find")} work={find} showProblem={showProblem}>
         <Field label={t("room")}>
           <input name="room" type="search" dir="auto" defaultValue={room} />
         </Field>

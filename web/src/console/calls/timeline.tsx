@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
 import { t } from "../../words/history";
-import type { Say } from "../kit/tab";
+import type { ShowProblem } from "../kit/tab";
 import { hueOf } from "../kit/trace";
 import { clock, reason, sentence } from "./describe";
 import { Details } from "./details";
@@ -12,7 +12,7 @@ import { type Participant, type Span, staysOf } from "./model";
 
 interface Props {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   /** The call in the API. */
   url: string;
   span: Span;

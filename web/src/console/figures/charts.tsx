@@ -24,7 +24,7 @@ export interface Measure {
 }
 
 /** The charts of `measures` in the chosen range. */
-export function FigureCharts({ api, say, range, measures }: TabProps & { measures: Measure[] }): JSX.Element {
+export function FigureCharts({ api, showProblem, range, measures }: TabProps & { measures: Measure[] }): JSX.Element {
   const path = figuresPath(range);
   const before = useRef(new Map<string, Figures>()).current;
   const load = async (): Promise<Figures> => {
@@ -32,7 +32,7 @@ export function FigureCharts({ api, say, range, measures }: TabProps & { measure
     before.set(path, figures);
     return figures;
   };
-  const [all] = usePolled(load, [path], say, EVERY_MS);
+  const [all] = usePolled(load, [path], showProblem, EVERY_MS);
   if (all === undefined) return <p class="about loading">{t("loading")}</p>;
 
   const chart = ({ name, title, hint, together, format }: Measure) => {

@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX, Ref, TargetedSubmitEvent } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Role } from "../operators/model";
 import { hasRole } from "../operators/rights";
-import type { Say } from "./tab";
+import type { ShowProblem } from "./tab";
 
 /** How long a button waits for its second press. */
 const SURE_MS = 5_000;
@@ -12,7 +12,7 @@ const SURE_MS = 5_000;
 interface ActionProps {
   text: string;
   work: () => unknown;
-  say: Say;
+  showProblem: ShowProblem;
   /** For what cannot be taken back: the first press shows this question, and the second does the work. */
   question?: string;
   /** Its accessible name, where the text alone does not say what it acts on. */
@@ -23,10 +23,18 @@ interface ActionProps {
   needs?: Role;
 }
 
-/** A button that runs `work`, once at a time, and reports the outcome through `say`. */
-export function Action({ text, work, say, question, label, about, needs = "viewer" }: ActionProps): JSX.Element | null {
+/** A button that runs `work`, once at a time, and reports the outcome through `showProblem`. */
+export function Action({
+  text,
+  work,
+  showProblem,
+  question,
+  label,
+  about,
+  needs = "viewer",
+}: ActionProps): JSX.Element | null {
   const [isAsking, setAsking] = useState(false);
-  const [isBusy, run] = useWork(say);
+  const [isBusy, run] = useWork(showProblem);
   useEffect(() => {
     const timer = isAsking ? setTimeout(() => setAsking(false), SURE_MS) : undefined;
     return () => clearTimeout(timer);
@@ -59,7 +67,7 @@ interface FormProps {
   action: string;
   /** Gets the trimmed value of each field by its `name`. */
   work: (value: (name: string) => string, form: HTMLFormElement) => unknown;
-  say: Say;
+  showProblem: ShowProblem;
   children: ComponentChildren;
   /** Stands behind the button. */
   after?: ComponentChildren;
@@ -70,18 +78,18 @@ interface FormProps {
   formRef?: Ref<HTMLFormElement>;
 }
 
-/** Fields in a row, with a button that runs `work` and reports the outcome through `say`. */
+/** Fields in a row, with a button that runs `work` and reports the outcome through `showProblem`. */
 export function Form({
   action,
   work,
-  say,
+  showProblem,
   children,
   after,
   isUpright,
   formRef,
   needs = "viewer",
 }: FormProps): JSX.Element | null {
-  const [isBusy, run] = useWork(say);
+  const [isBusy, run] = useWork(showProblem);
   if (!hasRole(needs)) return null;
 
   const submit = (event: TargetedSubmitEvent<HTMLFormElement>) => {
@@ -139,16 +147,16 @@ export function Prose({ text }: { text: string | undefined }): JSX.Element {
   );
 }
 
-function useWork(say: Say): [isBusy: boolean, run: (work: () => unknown) => void] {
+function useWork(showProblem: ShowProblem): [isBusy: boolean, run: (work: () => unknown) => void] {
   const [isBusy, setBusy] = useState(false);
   const run = async (work: () => unknown): Promise<void> => {
     if (isBusy) return;
     setBusy(true);
     try {
       await work();
-      say(undefined);
+      showProblem(undefined);
     } catch (error) {
-      say(error);
+      showProblem(error);
     } finally {
       setBusy(false);
     }

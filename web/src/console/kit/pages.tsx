@@ -5,7 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { type Api, Refusal } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { Action } from "./controls";
-import { type Say, usePolled } from "./tab";
+import { type ShowProblem, usePolled } from "./tab";
 
 /** How many rows a press on "More" adds. */
 export const MORE_ROWS = 50;
@@ -65,14 +65,14 @@ export async function readPages<Row>(wanted: number, read: (after: string) => Pr
 export function useLongList<Row>(
   read: (after: string) => Promise<Page<Row>>,
   keys: unknown[],
-  say: Say,
+  showProblem: ShowProblem,
   everyMs?: number,
 ): List<Row> {
   const key = JSON.stringify(keys);
   const wanted = useRef({ key, rows: MORE_ROWS }).current;
   if (wanted.key !== key) Object.assign(wanted, { key, rows: MORE_ROWS });
 
-  const [page, reload] = usePolled(() => readPages(wanted.rows, read), keys, say, everyMs);
+  const [page, reload] = usePolled(() => readPages(wanted.rows, read), keys, showProblem, everyMs);
   const more = () => {
     wanted.rows += MORE_ROWS;
     return reload();
@@ -80,14 +80,16 @@ export function useLongList<Row>(
   return {
     rows: page?.rows,
     reload,
-    buttons: <div class="pager">{page?.next ? <Action text={t("more")} work={more} say={say} /> : null}</div>,
+    buttons: (
+      <div class="pager">{page?.next ? <Action text={t("more")} work={more} showProblem={showProblem} /> : null}</div>
+    ),
   };
 }
 
 /** One page at a time of the list `name` at `path`. Empty `filters` do not filter; `cursor` names the parameter. */
 export function usePager<Row>(
   api: Api,
-  say: Say,
+  showProblem: ShowProblem,
   path: string,
   name: string,
   filters: Record<string, string> = {},
@@ -99,16 +101,24 @@ export function usePager<Row>(
   const cursors = turned.key === key ? turned.cursors : [];
 
   const address = withQuery(path, { ...filters, [cursor]: cursors.at(-1) ?? "", limit: PAGE_ROWS });
-  const [page, reload] = usePolled(() => readPage<Row>(api, address, name), [address], say);
+  const [page, reload] = usePolled(() => readPage<Row>(api, address, name), [address], showProblem);
   // While a later page loads, the button stays and keeps the focus.
   const hasNext = page === undefined ? cursors.length > 0 : page.next !== "";
   const buttons = (
     <div class="pager">
       {cursors.length > 0 && (
-        <Action text={t("previous")} work={() => setTurned({ key, cursors: cursors.slice(0, -1) })} say={say} />
+        <Action
+          text={t("previous")}
+          work={() => setTurned({ key, cursors: cursors.slice(0, -1) })}
+          showProblem={showProblem}
+        />
       )}
       {hasNext && (
-        <Action text={t("next")} work={() => page && setTurned({ key, cursors: [...cursors, page.next] })} say={say} />
+        <Action
+          text={t("next")}
+          work={() => page && setTurned({ key, cursors: [...cursors, page.next] })}
+          showProblem={showProblem}
+        />
       )}
     </div>
   );

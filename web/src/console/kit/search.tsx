@@ -4,7 +4,7 @@ import type { JSX, TargetedSubmitEvent } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
 import { find, MORE_ROWS, type Page, readPage, withQuery } from "./pages";
-import type { Say } from "./tab";
+import type { ShowProblem } from "./tab";
 
 /** What was last searched for. `turn` rises with each search, so that the same one loads anew. */
 export interface Search {
@@ -19,11 +19,14 @@ interface Texts {
 }
 
 /** The last search, and the form that makes the next. */
-export function useSearch({ label, placeholder = label, button }: Texts, say: Say): [Search, JSX.Element] {
+export function useSearch(
+  { label, placeholder = label, button }: Texts,
+  showProblem: ShowProblem,
+): [Search, JSX.Element] {
   const [search, setSearch] = useState<Search>({ text: "", turn: 0 });
   const submit = (event: TargetedSubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
-    say(undefined);
+    showProblem(undefined);
     setSearch({ text: String(new FormData(event.currentTarget).get("text")).trim(), turn: search.turn + 1 });
   };
 

@@ -7,12 +7,12 @@ import type { Range } from "./range";
 const EVERY_MS = 2_000;
 
 /** Shows an error above the tab; `undefined` takes it away. */
-export type Say = (problem: unknown) => void;
+export type ShowProblem = (problem: unknown) => void;
 
 /** The properties of a tab's component, which is mounted while the tab is chosen. */
 export interface TabProps {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   /** What follows `#TAB/` in the address, decoded; empty on the tab's first page. */
   path: string;
   /** The range of time that is chosen for all tabs. */
@@ -24,13 +24,18 @@ export type Polled<T> = [value: T | undefined, reload: () => Promise<void>];
 
 /**
  * Calls `load` at once and then every `everyMs` while the page is visible; with `Infinity` only once. When `keys`
- * change, the old answer is dropped. Failures go to `say`, and the last answer stays.
+ * change, the old answer is dropped. Failures go to `showProblem`, and the last answer stays.
  */
-export function usePolled<T>(load: () => Promise<T>, keys: unknown[], say: Say, everyMs = EVERY_MS): Polled<T> {
+export function usePolled<T>(
+  load: () => Promise<T>,
+  keys: unknown[],
+  showProblem: ShowProblem,
+  everyMs = EVERY_MS,
+): Polled<T> {
   const key = JSON.stringify(keys);
   const [answer, setAnswer] = useState<{ key: string; value: T }>();
-  const newest = useRef({ load, say, key, asked: 0, shown: 0 }).current;
-  Object.assign(newest, { load, say, key });
+  const newest = useRef({ load, showProblem, key, asked: 0, shown: 0 }).current;
+  Object.assign(newest, { load, showProblem, key });
 
   const reload = useCallback(async (): Promise<void> => {
     const { key: askedFor } = newest;
@@ -51,7 +56,7 @@ export function usePolled<T>(load: () => Promise<T>, keys: unknown[], say: Say, 
         const problem = await reload().catch((error: unknown) => error);
         if (isOver) return;
         // A round that works must not wipe out the refusal of a form.
-        if (problem !== undefined || isFailing) newest.say(problem);
+        if (problem !== undefined || isFailing) newest.showProblem(problem);
         isFailing = problem !== undefined;
       }
       if (Number.isFinite(everyMs)) timer = setTimeout(() => void round(false), everyMs);

@@ -9,7 +9,7 @@ import { timeColumn } from "../kit/format";
 import { usePager } from "../kit/pages";
 import { Detail, proseColumn, shortColumn } from "../kit/parts";
 import { HOUR_MS } from "../kit/range";
-import type { Say } from "../kit/tab";
+import type { ShowProblem } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { streamPath } from "./model";
 import { type StreamProps, viewerKinds } from "./parts";
@@ -35,8 +35,16 @@ interface Ban extends Banned {
 }
 
 /** The bans of all streams, or those of one with a form for more. */
-export function Bans({ api, say, stream }: { api: Api; say: Say; stream?: string }): JSX.Element {
-  const list = usePager<Ban>(api, say, "/v1/stream-bans", "bans", { stream: stream ?? "" }, "cursor");
+export function Bans({
+  api,
+  showProblem,
+  stream,
+}: {
+  api: Api;
+  showProblem: ShowProblem;
+  stream?: string;
+}): JSX.Element {
+  const list = usePager<Ban>(api, showProblem, "/v1/stream-bans", "bans", { stream: stream ?? "" }, "cursor");
   const columns: Column<Ban>[] = [
     shortColumn(
       t("stream"),
@@ -53,7 +61,7 @@ export function Bans({ api, say, stream }: { api: Api; say: Say; stream?: string
           text={t("lift")}
           about={bannedText(ban)}
           work={() => api.ask("DELETE", banPath(ban)).then(list.reload)}
-          say={say}
+          showProblem={showProblem}
           needs="moderator"
         />
       ),
@@ -64,12 +72,12 @@ export function Bans({ api, say, stream }: { api: Api; say: Say; stream?: string
     <Detail title={t("bans")}>
       <Table label={t("bans")} columns={columns} rows={list.rows} rowKey={banPath} empty={t("noBans")} />
       {list.buttons}
-      {stream !== undefined && <BanForm api={api} say={say} stream={stream} banned={list.reload} />}
+      {stream !== undefined && <BanForm api={api} showProblem={showProblem} stream={stream} banned={list.reload} />}
     </Detail>
   );
 }
 
-function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Promise<void> }): JSX.Element {
+function BanForm({ api, showProblem, stream, banned }: StreamProps & { banned: () => Promise<void> }): JSX.Element {
   const [isOfPublishers, setOfPublishers] = useState(false);
   const lengths: [string, string][] = [
     ["1", t("anHour")],
@@ -89,7 +97,7 @@ function BanForm({ api, say, stream, banned }: StreamProps & { banned: () => Pro
     await banned();
   };
   return (
-    <Form action={t("ban")} work={ban} say={say} needs="moderator">
+    <Form action={t("ban")} work={ban} showProblem={showProblem} needs="moderator">
       <Field label={t("whom")}>
         <select name="kind" onChange={(event) => setOfPublishers(STREAM_KINDS.has(event.currentTarget.value))}>
           {options([...viewerKinds(), ["", t("streamsPublishers")], ["past", t("streamWithPast")]])}

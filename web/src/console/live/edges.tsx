@@ -6,7 +6,7 @@ import { type Api, Refusal } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { countColumn, Detail, listed, Short, shortColumn } from "../kit/parts";
 import { stateColumn } from "../kit/states";
-import { type Say, usePolled } from "../kit/tab";
+import { type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { type Edge, type EdgeRow, edgeTree } from "./edge_tree";
 
@@ -16,8 +16,8 @@ interface EdgeList {
 }
 
 /** The table of edges. It appears with the first one, and stays, so that the loss of all is seen. */
-export function Edges({ api, say }: { api: Api; say: Say }): JSX.Element | null {
-  const [list] = usePolled(() => loadEdges(api), [], say);
+export function Edges({ api, showProblem }: { api: Api; showProblem: ShowProblem }): JSX.Element | null {
+  const [list] = usePolled(() => loadEdges(api), [], showProblem);
   const hasSeenEdges = useRef(false);
   hasSeenEdges.current ||= Boolean(list?.edges.length);
   if (list === undefined || !hasSeenEdges.current) return null;

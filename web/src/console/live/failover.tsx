@@ -33,10 +33,10 @@ interface Status {
   faults: string[];
 }
 
-export function Failover({ api, say, stream }: StreamProps): JSX.Element | null {
+export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element | null {
   const path = `${streamPath(stream)}/failover`;
   const load = async () => (await find<Settings & { status: Status }>(api, path)) ?? { ...DEFAULTS, status: undefined };
-  const [failover, reload] = usePolled(load, [stream], say);
+  const [failover, reload] = usePolled(load, [stream], showProblem);
   const [assets, setAssets] = useState<Asset[]>([]);
   if (failover === undefined) return null;
 
@@ -61,7 +61,7 @@ export function Failover({ api, say, stream }: StreamProps): JSX.Element | null 
             text={t("turnOff")}
             question={t("reallyTurnOff")}
             work={() => change("DELETE")}
-            say={say}
+            showProblem={showProblem}
             needs="admin"
           />
         )
@@ -71,7 +71,12 @@ export function Failover({ api, say, stream }: StreamProps): JSX.Element | null 
         {statusText(status, settings.backup)}
       </p>
       {status !== undefined && status.faults.length > 0 && <p class="alarm">{facts(...status.faults)}</p>}
-      <Form key={JSON.stringify(settings)} action={t("save")} work={(value) => change("PUT", entered(value))} say={say}>
+      <Form
+        key={JSON.stringify(settings)}
+        action={t("save")}
+        work={(value) => change("PUT", entered(value))}
+        showProblem={showProblem}
+      >
         <Field label={t("backupEncoder")}>
           <select name="backup">
             {options(
@@ -90,7 +95,7 @@ export function Failover({ api, say, stream }: StreamProps): JSX.Element | null 
             placeholder={t("none")}
             autocomplete="off"
             defaultValue={settings.slate?.asset ?? settings.slate?.file ?? ""}
-            onFocus={() => void suggest().catch(say)}
+            onFocus={() => void suggest().catch(showProblem)}
           />
         </Field>
         <Field label={t("slateAfter")}>{seconds("after", 1, 30)}</Field>

@@ -32,11 +32,16 @@ interface StreamHealth extends Publisher {
 }
 
 /** `shownFaults` are on the page already. */
-export function Health({ api, say, stream, shownFaults }: StreamProps & { shownFaults: string[] }): JSX.Element {
+export function Health({
+  api,
+  showProblem,
+  stream,
+  shownFaults,
+}: StreamProps & { shownFaults: string[] }): JSX.Element {
   const load = async () => ({
     health: await find<StreamHealth>(api, `${streamPath(stream)}/health`, UNKNOWN_STATUSES),
   });
-  const [found] = usePolled(load, [stream], say);
+  const [found] = usePolled(load, [stream], showProblem);
   const health = found?.health;
   const rows: Publisher[] | undefined = found && (health === undefined ? [] : [health, ...health.encoders]);
   const faults = new Set(rows?.flatMap((row) => row.faults).filter((fault) => !shownFaults.includes(fault)));

@@ -6,7 +6,7 @@ import { ownBase } from "../../core/base";
 import { watchLink } from "../../watch/place";
 import { t } from "../../words/console-tabs";
 import { Action, type Look } from "../kit/controls";
-import type { Say } from "../kit/tab";
+import type { ShowProblem } from "../kit/tab";
 import { type LiveStream, streamPath } from "./model";
 
 /** How the name of the room begins in which streams are mixed. */
@@ -18,7 +18,7 @@ export const LOOKS: Record<string, Look> = { slate: "bad" };
 /** What a part of one stream's page is given. */
 export interface StreamProps {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   stream: string;
 }
 
@@ -51,12 +51,12 @@ export function viewerKinds(): [string, string][] {
  */
 export function StreamButtons({
   api,
-  say,
+  showProblem,
   live,
   stopped,
 }: {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   live: LiveStream;
   stopped: () => Promise<void>;
 }): JSX.Element {
@@ -89,7 +89,7 @@ export function StreamButtons({
           {...texts}
           about={live.stream}
           work={() => api.ask("DELETE", path).then(stopped)}
-          say={say}
+          showProblem={showProblem}
           needs={ownPath === undefined ? "moderator" : "admin"}
         />
       )}

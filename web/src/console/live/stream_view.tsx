@@ -15,16 +15,16 @@ import { LOOKS, StreamButtons, sourceText, stateOf } from "./parts";
 import { Targets } from "./targets";
 import { Viewers } from "./viewers";
 
-export function StreamView({ api, say, path: stream, range }: TabProps): JSX.Element {
+export function StreamView({ api, showProblem, path: stream, range }: TabProps): JSX.Element {
   const [found, reload] = usePolled(
     async () => ({ live: await find<LiveStream>(api, streamPath(stream)) }),
     [stream],
-    say,
+    showProblem,
   );
   const live = found?.live;
   const state = live === undefined ? "not_live" : stateOf(live);
   const faults = facts(live?.pull?.fault, ...(live?.faults ?? []));
-  const shared = { api, say, stream };
+  const shared = { api, showProblem, stream };
 
   return (
     <div class="stack stream">
@@ -32,7 +32,9 @@ export function StreamView({ api, say, path: stream, range }: TabProps): JSX.Ele
       <header class="detail-head">
         <h2>{stream}</h2>
         {found && <StateMark state={state} look={LOOKS[state]} />}
-        <div class="actions">{live && <StreamButtons api={api} say={say} live={live} stopped={reload} />}</div>
+        <div class="actions">
+          {live && <StreamButtons api={api} showProblem={showProblem} live={live} stopped={reload} />}
+        </div>
       </header>
       <p class="about">{found && (live === undefined ? t("appliesWhenPublished") : aboutText(live))}</p>
       {faults !== "" && <p class="alarm">{faults}</p>}

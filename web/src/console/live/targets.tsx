@@ -26,10 +26,10 @@ interface NewTarget {
   label: string;
 }
 
-export function Targets({ api, say, stream }: StreamProps): JSX.Element {
+export function Targets({ api, showProblem, stream }: StreamProps): JSX.Element {
   const path = `${streamPath(stream)}/targets`;
   const read = async () => (await api.get<{ targets?: Target[] }>(path)).targets ?? [];
-  const [targets, reload] = usePolled(read, [stream], say);
+  const [targets, reload] = usePolled(read, [stream], showProblem);
 
   // A request names all targets, so they are read first: others may have changed them since they were drawn.
   const change = async (added: NewTarget[], removedId?: string) => {
@@ -54,7 +54,7 @@ export function Targets({ api, say, stream }: StreamProps): JSX.Element {
           question={t("reallyRemove")}
           about={url}
           work={() => change([], id)}
-          say={say}
+          showProblem={showProblem}
           needs="admin"
         />
       ),
@@ -70,7 +70,7 @@ export function Targets({ api, say, stream }: StreamProps): JSX.Element {
         rowKey={({ id }) => id}
         empty={t("notForwarded")}
       />
-      <Form action={t("forward")} work={add} say={say} needs="admin">
+      <Form action={t("forward")} work={add} showProblem={showProblem} needs="admin">
         <Field label={t("urlWithKey")}>
           <input name="url" type="url" required placeholder="rtmps://…/KEY" autocomplete="off" dir="auto" />
         </Field>

@@ -1,4 +1,4 @@
-// Who watches a stream. The list has addresses, so it is for moderators, and is in the trail.
+// Who watches a stream. The list has addresses, so it is for moderators, and is in the audit log.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -25,7 +25,7 @@ interface Viewer {
   startedAt: number;
 }
 
-export function ViewerList({ api, say, stream }: StreamProps): JSX.Element {
+export function ViewerList({ api, showProblem, stream }: StreamProps): JSX.Element {
   const path = `${streamPath(stream)}/viewers`;
   const [unreached, setUnreached] = useState<number[]>([]);
   const read = async (cursor: string) => {
@@ -35,7 +35,7 @@ export function ViewerList({ api, say, stream }: StreamProps): JSX.Element {
     setUnreached(page.unreachedNodes);
     return { rows: page.viewers, next: page.next ?? "" };
   };
-  const list = useLongList(read, [stream], say, EVERY_MS);
+  const list = useLongList(read, [stream], showProblem, EVERY_MS);
 
   const disconnect = (id: string) => api.ask("DELETE", withQuery(path, { id })).then(list.reload);
   const columns: Column<Viewer>[] = [
@@ -46,7 +46,12 @@ export function ViewerList({ api, say, stream }: StreamProps): JSX.Element {
     timeColumn(t("since"), ({ startedAt }) => startedAt),
     {
       cell: ({ id, viewer, address }) => (
-        <Action text={t("disconnect")} about={viewer ?? address} work={() => disconnect(id)} say={say} />
+        <Action
+          text={t("disconnect")}
+          about={viewer ?? address}
+          work={() => disconnect(id)}
+          showProblem={showProblem}
+        />
       ),
     },
   ];

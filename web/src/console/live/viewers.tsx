@@ -20,7 +20,7 @@ const HISTORY_EVERY_MS = 10_000;
 
 export function Viewers({
   api,
-  say,
+  showProblem,
   stream,
   live,
   range,
@@ -31,7 +31,7 @@ export function Viewers({
     const { minutes = [] } = await api.get<{ minutes?: Minute[] }>(withQuery(`${path}/statistics`, edges));
     return { ...edges, minutes };
   };
-  const [past] = usePolled(load, [stream, range], say, HISTORY_EVERY_MS);
+  const [past] = usePolled(load, [stream, range], showProblem, HISTORY_EVERY_MS);
 
   const disconnect = async (value: (name: string) => string, form: HTMLFormElement) => {
     // An empty name stays in the query: without one, all viewers would be disconnected.
@@ -43,7 +43,7 @@ export function Viewers({
       text={t("disconnectAll")}
       question={t("reallyDisconnectAll")}
       work={() => api.ask("DELETE", `${path}/viewers`)}
-      say={say}
+      showProblem={showProblem}
       needs="moderator"
     />
   );
@@ -66,10 +66,10 @@ export function Viewers({
       )}
       {hasRole("moderator") && (
         <Drawer title={t("whoWatches")}>
-          <ViewerList api={api} say={say} stream={stream} />
+          <ViewerList api={api} showProblem={showProblem} stream={stream} />
         </Drawer>
       )}
-      <Form action={t("disconnectViewers")} work={disconnect} say={say} needs="moderator">
+      <Form action={t("disconnectViewers")} work={disconnect} showProblem={showProblem} needs="moderator">
         <Field label={t("whom")}>
           <select name="kind">{options(viewerKinds())}</select>
         </Field>

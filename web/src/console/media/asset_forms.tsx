@@ -7,7 +7,7 @@ import { copy } from "../../core/copy";
 import { h } from "../../core/dom";
 import { t } from "../../words/console-tabs";
 import { Field, Form, options } from "../kit/controls";
-import { type Say, usePolled } from "../kit/tab";
+import { type ShowProblem, usePolled } from "../kit/tab";
 import { choices } from "./catalog";
 import { categoryOptions, useCategories } from "./categories";
 import type { Asset, PlaybackUrls } from "./model";
@@ -17,15 +17,15 @@ const DAY_S = 86_400;
 
 export interface AssetProps {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   asset: Asset;
   /** Loads the asset again. */
   changed: () => Promise<void>;
 }
 
 /** Name, description, tags, category and expiry. It is filled once, so typing is not lost. */
-export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Element | null {
-  const [categories] = useCategories(api, say);
+export function DetailsForm({ api, showProblem, asset, changed }: AssetProps): JSX.Element | null {
+  const [categories] = useCategories(api, showProblem);
   const [first] = useState({
     name: asset.name,
     description: asset.description,
@@ -55,7 +55,7 @@ export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Eleme
     <Form
       action={t("save")}
       work={save}
-      say={say}
+      showProblem={showProblem}
       isUpright
       after={
         <span class="about" role="status">
@@ -84,7 +84,7 @@ export function DetailsForm({ api, say, asset, changed }: AssetProps): JSX.Eleme
   );
 }
 
-export function EmbedForm({ api, say, asset }: AssetProps): JSX.Element {
+export function EmbedForm({ api, showProblem, asset }: AssetProps): JSX.Element {
   const [made, setMade] = useState<{ code: string; note: string }>();
   const lifetimes: [string, string][] = [
     ["3600", t("anHour")],
@@ -108,7 +108,7 @@ export function EmbedForm({ api, say, asset }: AssetProps): JSX.Element {
       <Form
         action={t("copyEmbedCode")}
         work={make}
-        say={say}
+        showProblem={showProblem}
         after={
           <span class="about" role="status">
             {made?.note}
@@ -128,13 +128,13 @@ export function EmbedForm({ api, say, asset }: AssetProps): JSX.Element {
   );
 }
 
-export function TaskForm({ api, say, asset, changed }: AssetProps): JSX.Element {
-  const [tasks = []] = usePolled(() => choices(api), [], say, Infinity);
+export function TaskForm({ api, showProblem, asset, changed }: AssetProps): JSX.Element {
+  const [tasks = []] = usePolled(() => choices(api), [], showProblem, Infinity);
   const start = (value: (name: string) => string) =>
     api.ask("POST", "/v1/tasks", { ...JSON.parse(value("task")), input: { asset: asset.id } }).then(changed);
 
   return (
-    <Form action={t("startTask")} work={start} say={say} needs="admin">
+    <Form action={t("startTask")} work={start} showProblem={showProblem} needs="admin">
       <Field label={t("task")}>
         <select name="task" required>
           {options(tasks)}
@@ -144,7 +144,7 @@ export function TaskForm({ api, say, asset, changed }: AssetProps): JSX.Element 
   );
 }
 
-export function FileForms({ api, say, asset, changed }: AssetProps): JSX.Element {
+export function FileForms({ api, showProblem, asset, changed }: AssetProps): JSX.Element {
   const put = async (path: string, form: HTMLFormElement) => {
     await api.raw("PUT", `/v1/assets/${asset.id}/${path}`, {}, new FormData(form).get("file") as File);
     form.reset();
@@ -153,7 +153,7 @@ export function FileForms({ api, say, asset, changed }: AssetProps): JSX.Element
 
   return (
     <>
-      <Form action={t("setCover")} work={(_, form) => put("cover", form)} say={say} needs="admin">
+      <Form action={t("setCover")} work={(_, form) => put("cover", form)} showProblem={showProblem} needs="admin">
         <Field label={t("cover")}>
           <input name="file" type="file" accept="image/*" required />
         </Field>
@@ -161,7 +161,7 @@ export function FileForms({ api, say, asset, changed }: AssetProps): JSX.Element
       <Form
         action={t("addSubtitles")}
         work={(value, form) => put(`subtitles/${encodeURIComponent(value("language"))}`, form)}
-        say={say}
+        showProblem={showProblem}
         needs="admin"
       >
         <Field label={t("subtitleFormats")}>

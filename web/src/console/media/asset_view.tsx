@@ -38,7 +38,7 @@ interface Links {
   tokenExpiresAt: string;
 }
 
-export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
+export function AssetView({ api, showProblem, path: id }: TabProps): JSX.Element {
   const path = `/v1/assets/${encodeURIComponent(id)}`;
   const lastLinks = useRef<Links | undefined>(undefined);
   const load = async () => {
@@ -55,13 +55,13 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
       : undefined;
     return { asset, files, tasks, links: lastLinks.current };
   };
-  const [known, changed] = usePolled(load, [id], say);
+  const [known, changed] = usePolled(load, [id], showProblem);
   const stage = useRef<HTMLDivElement>(null);
   const back = <a href="#library">{t("allAssets")}</a>;
   if (known === undefined) return <div class="stack">{back}</div>;
 
   const { asset, files, tasks, links } = known;
-  const shared = { api, say, asset, changed };
+  const shared = { api, showProblem, asset, changed };
   const report = tasks.flatMap(({ steps }) => steps).find((step) => step.report)?.report;
   const seek = (currentTime: number) =>
     Object.assign(stage.current?.querySelector<StoaPlayer>("stoa-player") ?? {}, { currentTime });
@@ -74,7 +74,7 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
           text={t("delete")}
           question={t("reallyDelete")}
           work={() => api.ask("DELETE", path).then(() => location.assign("#library"))}
-          say={say}
+          showProblem={showProblem}
           needs="admin"
         />
       </header>
@@ -97,10 +97,10 @@ export function AssetView({ api, say, path: id }: TabProps): JSX.Element {
       {report && <ReportView report={report} duration={asset.info?.duration ?? 0} seek={seek} />}
       <ReviewView {...shared} files={files} urls={links?.urls} seek={seek} />
       <Drawer title={t("plays")}>
-        <Statistics api={api} say={say} asset={id} />
+        <Statistics api={api} showProblem={showProblem} asset={id} />
       </Drawer>
       <h2>{t("tasks")}</h2>
-      <TaskTable api={api} say={say} tasks={tasks} changed={changed} />
+      <TaskTable api={api} showProblem={showProblem} tasks={tasks} changed={changed} />
       <h2>{t("files")}</h2>
       <Table
         label={t("files")}
@@ -146,20 +146,29 @@ function Player({
   return <div class="stack" ref={stage} />;
 }
 
-function fileColumns({ api, say, asset, changed }: AssetProps, urls: PlaybackUrls | undefined): Column<AssetFile>[] {
+function fileColumns(
+  { api, showProblem, asset, changed }: AssetProps,
+  urls: PlaybackUrls | undefined,
+): Column<AssetFile>[] {
   const change = (method: string, path: string, body?: object) => () =>
     api.ask(method, `/v1/assets/${asset.id}${path}`, body).then(changed);
   const buttons = ({ id, name, role, mediaType }: AssetFile) => (
     <>
       {mediaType.startsWith("image/") && id !== asset.cover && role !== "sprite" && role !== "evidence" && (
-        <Action text={t("useAsCover")} about={name} work={change("PATCH", "", { cover: id })} say={say} needs="admin" />
+        <Action
+          text={t("useAsCover")}
+          about={name}
+          work={change("PATCH", "", { cover: id })}
+          showProblem={showProblem}
+          needs="admin"
+        />
       )}
       <Action
         text={t("delete")}
         question={t("reallyDelete")}
         about={name}
         work={change("DELETE", `/files/${id}`)}
-        say={say}
+        showProblem={showProblem}
         needs="admin"
       />
     </>

@@ -6,7 +6,7 @@ import { type Api, Refusal } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form, options } from "../kit/controls";
 import { proseColumn } from "../kit/parts";
-import { type Say, usePolled } from "../kit/tab";
+import { type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import { type Asset, type Orchestration, STEP_KINDS, type Task, type Template } from "./model";
 import { placeName } from "./parts";
@@ -41,7 +41,7 @@ async function readChoices(api: Api): Promise<Choice[]> {
   return [...steps.flat(), ...whole].map(([request, text]) => [JSON.stringify(request), text]);
 }
 
-export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
+export function Catalog({ api, showProblem }: { api: Api; showProblem: ShowProblem }): JSX.Element {
   const [kind, setKind] = useState("transcode");
   const load = async () => {
     knownChoices.delete(api);
@@ -52,7 +52,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
     ]);
     return { templates: own, orchestrations: all, assets };
   };
-  const [known, reload] = usePolled(load, [kind], say, Infinity);
+  const [known, reload] = usePolled(load, [kind], showProblem, Infinity);
   const input = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
     if (input.current !== null) input.current.value ||= known?.assets[0]?.id ?? "";
@@ -63,7 +63,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
     <Action
       text={t("try")}
       work={() => attempt(api, request, input.current?.value.trim() ?? "")}
-      say={say}
+      showProblem={showProblem}
       needs="admin"
     />
   );
@@ -72,7 +72,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
       text={t("delete")}
       question={t("reallyDelete")}
       work={() => change("DELETE", path)}
-      say={say}
+      showProblem={showProblem}
       needs="admin"
     />
   );
@@ -89,7 +89,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
         <Action
           text={t(disabled ? "turnOn" : "turnOff")}
           work={() => change("PATCH", `/v1/orchestrations/${number}`, { disabled: !disabled })}
-          say={say}
+          showProblem={showProblem}
           needs="admin"
         />
       )}
@@ -129,7 +129,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
         action={t("createTemplate")}
         example='{"video": {"height": 720}}'
         create={(name, parameters) => change("POST", `/v1/templates/${kind}`, { name, parameters })}
-        say={say}
+        showProblem={showProblem}
       />
       <Table<Orchestration>
         label={t("orchestrations")}
@@ -142,7 +142,7 @@ export function Catalog({ api, say }: { api: Api; say: Say }): JSX.Element {
         action={t("createOrchestration")}
         example='{"steps": [{"kind": "adaptive"}], "trigger": {}}'
         create={(name, rest) => change("POST", "/v1/orchestrations", { ...rest, name })}
-        say={say}
+        showProblem={showProblem}
       />
     </>
   );
@@ -152,19 +152,19 @@ function Creation({
   action,
   example,
   create,
-  say,
+  showProblem,
 }: {
   action: string;
   example: string;
   create: (name: string, json: object) => Promise<void>;
-  say: Say;
+  showProblem: ShowProblem;
 }): JSX.Element {
   const work = async (value: (name: string) => string, form: HTMLFormElement) => {
     await create(value("name"), readJson(value("json")));
     form.reset();
   };
   return (
-    <Form action={action} work={work} say={say} needs="admin">
+    <Form action={action} work={work} showProblem={showProblem} needs="admin">
       <Field label={t("name")}>
         <input name="name" required />
       </Field>

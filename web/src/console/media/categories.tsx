@@ -4,16 +4,16 @@ import type { JSX } from "preact";
 import type { Api } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form, options } from "../kit/controls";
-import { type Polled, type Say, usePolled } from "../kit/tab";
+import { type Polled, type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import type { Category } from "./model";
 
 /** All categories, read once. */
-export function useCategories(api: Api, say: Say): Polled<Category[]> {
+export function useCategories(api: Api, showProblem: ShowProblem): Polled<Category[]> {
   return usePolled(
     async () => (await api.get<{ categories: Category[] }>("/v1/categories")).categories,
     [],
-    say,
+    showProblem,
     Infinity,
   );
 }
@@ -28,11 +28,11 @@ export function categoryOptions(categories: Category[] | undefined, none: string
 
 export function Categories({
   api,
-  say,
+  showProblem,
   polled: [categories, reload],
 }: {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   polled: Polled<Category[]>;
 }): JSX.Element {
   const create = async (value: (name: string) => string, form: HTMLFormElement) => {
@@ -51,7 +51,7 @@ export function Categories({
           question={t("reallyDelete")}
           about={path.join(" / ")}
           work={() => api.ask("DELETE", `/v1/categories/${id}`).then(reload)}
-          say={say}
+          showProblem={showProblem}
           needs="admin"
         />
       ),
@@ -67,7 +67,7 @@ export function Categories({
         rowKey={({ id }) => id}
         empty={t("noCategories")}
       />
-      <Form action={t("createCategory")} work={create} say={say} needs="admin">
+      <Form action={t("createCategory")} work={create} showProblem={showProblem} needs="admin">
         <Field label={t("name")}>
           <input name="name" required />
         </Field>

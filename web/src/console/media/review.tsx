@@ -49,13 +49,18 @@ export function ReviewFilter({ all, chosen }: { all: string; chosen: string | un
 }
 
 export function ReviewView(props: ReviewProps): JSX.Element {
-  const { api, say, asset, changed } = props;
+  const { api, showProblem, asset, changed } = props;
   const { state, classifier, decision } = asset.review ?? {};
   const path = `/v1/assets/${asset.id}/review`;
   const decide = (value: (name: string) => string) =>
     api.ask("PUT", path, { verdict: value("verdict"), note: value("note") }).then(changed);
   const withdraw = decision && (
-    <Action text={t("withdraw")} work={() => api.ask("DELETE", path).then(changed)} say={say} needs="moderator" />
+    <Action
+      text={t("withdraw")}
+      work={() => api.ask("DELETE", path).then(changed)}
+      showProblem={showProblem}
+      needs="moderator"
+    />
   );
   const verdicts = Object.entries(STATE_OF).map(([verdict, state]): [string, string] => [verdict, t(state)]);
 
@@ -88,7 +93,7 @@ export function ReviewView(props: ReviewProps): JSX.Element {
           finds={false}
         />
       )}
-      <Form action={t("decide")} work={decide} say={say} needs="moderator" after={withdraw}>
+      <Form action={t("decide")} work={decide} showProblem={showProblem} needs="moderator" after={withdraw}>
         <Field label={t("verdict")}>
           <select name="verdict">{options(verdicts)}</select>
         </Field>
@@ -104,7 +109,7 @@ function ReviewMark({ state }: { state: State }): JSX.Element {
   return <Mark look={LOOKS[state]}>{t(state)}</Mark>;
 }
 
-function findingColumns({ asset, files, urls, say, seek }: ReviewProps): Column<ReviewFinding>[] {
+function findingColumns({ asset, files, urls, showProblem, seek }: ReviewProps): Column<ReviewFinding>[] {
   const span = ({ at, end }: ReviewFinding) => (end > at ? `${clock(at)}–${clock(end)}` : clock(at));
   // Evidence is a link and no picture: whoever opens an asset may not want to see it.
   const link = ({ evidence }: ReviewFinding) => {
@@ -126,7 +131,7 @@ function findingColumns({ asset, files, urls, say, seek }: ReviewProps): Column<
     {
       title: t("time"),
       value: ({ at }) => at,
-      cell: (finding) => <Action text={span(finding)} work={() => seek(finding.at)} say={say} />,
+      cell: (finding) => <Action text={span(finding)} work={() => seek(finding.at)} showProblem={showProblem} />,
     },
     { title: t("label"), value: ({ label }) => label },
     { title: t("score"), value: ({ score }) => score.toFixed(2) },

@@ -10,7 +10,7 @@ import { Field, options } from "../kit/controls";
 import { shownColumn } from "../kit/format";
 import { withQuery } from "../kit/pages";
 import { facts, shortColumn } from "../kit/parts";
-import { type Say, usePolled } from "../kit/tab";
+import { type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 
 const DAY_MS = 86_400_000;
@@ -31,13 +31,21 @@ type Played = PlayStatistics["assets"][number];
 type Day = PlayStatistics["days"][number];
 
 /** It reads once, in a drawer: summing a year is too much work to do or repeat unasked. */
-export function Statistics({ api, say, asset = "" }: { api: Api; say: Say; asset?: string }): JSX.Element {
+export function Statistics({
+  api,
+  showProblem,
+  asset = "",
+}: {
+  api: Api;
+  showProblem: ShowProblem;
+  asset?: string;
+}): JSX.Element {
   const [count, setCount] = useState(30);
   const from = new Date(Date.now() - (count - 1) * DAY_MS).toISOString().slice(0, 10);
   const [all] = usePolled(
     () => api.get<PlayStatistics>(withQuery("/v1/library/statistics", { from, asset })),
     [from, asset],
-    say,
+    showProblem,
     Infinity,
   );
   const periods = [30, 7, 1, 365].map((days): [string, string] => [

@@ -5,20 +5,20 @@ import type { Api } from "../../core/api";
 import { t } from "../../words/console-tabs";
 import { Action } from "../kit/controls";
 import { shortColumn } from "../kit/parts";
-import type { Say } from "../kit/tab";
+import type { ShowProblem } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
 import type { Task } from "./model";
 import { createdColumn, placeName, progressColumn } from "./parts";
 
 interface Props {
   api: Api;
-  say: Say;
+  showProblem: ShowProblem;
   tasks: Task[] | undefined;
   /** Called after a task was cancelled or restarted. */
   changed: () => Promise<void>;
 }
 
-export function TaskTable({ api, say, tasks, changed }: Props): JSX.Element {
+export function TaskTable({ api, showProblem, tasks, changed }: Props): JSX.Element {
   const action = ({ id, state }: Task) => {
     const send = (method: string, path: string) => () => api.ask(method, `/v1/tasks/${id}${path}`).then(changed);
     if (state === "waiting" || state === "running")
@@ -28,13 +28,19 @@ export function TaskTable({ api, say, tasks, changed }: Props): JSX.Element {
           text={t("cancel")}
           question={t("reallyCancel")}
           work={send("DELETE", "")}
-          say={say}
+          showProblem={showProblem}
           needs="admin"
         />
       );
     return (
       state !== "done" && (
-        <Action key="restart" text={t("restart")} work={send("POST", "/restart")} say={say} needs="admin" />
+        <Action
+          key="restart"
+          text={t("restart")}
+          work={send("POST", "/restart")}
+          showProblem={showProblem}
+          needs="admin"
+        />
       )
     );
   };

@@ -13,7 +13,7 @@ import { bytes } from "../../core/size";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form } from "../kit/controls";
 import { Short } from "../kit/parts";
-import type { Say } from "../kit/tab";
+import type { ShowProblem } from "../kit/tab";
 
 const PATH = "/v1/assets/uploads";
 
@@ -101,7 +101,15 @@ class Queue {
 const queues = new WeakMap<Api, Queue>();
 
 /** The place where files are dropped or chosen, and URLs given. `fetched` is called after a URL was accepted. */
-export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () => Promise<void> }): JSX.Element {
+export function Intake({
+  api,
+  showProblem,
+  fetched,
+}: {
+  api: Api;
+  showProblem: ShowProblem;
+  fetched: () => Promise<void>;
+}): JSX.Element {
   const queue = queues.get(api) ?? new Queue(api);
   queues.set(api, queue);
   const [, setTurn] = useState(0);
@@ -136,7 +144,7 @@ export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () 
         text={t(upload.problem === undefined ? "cancel" : "close")}
         about={upload.file.name}
         work={() => queue.remove(upload)}
-        say={say}
+        showProblem={showProblem}
       />
     </li>
   );
@@ -145,7 +153,7 @@ export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () 
     <div class="detail drop" ref={area}>
       <div class="detail-head">
         <h2>{t("dropFiles")}</h2>
-        <Action text={t("chooseFiles")} work={() => chooser.current?.click()} say={say} />
+        <Action text={t("chooseFiles")} work={() => chooser.current?.click()} showProblem={showProblem} />
       </div>
       <input
         ref={chooser}
@@ -158,7 +166,7 @@ export function Intake({ api, say, fetched }: { api: Api; say: Say; fetched: () 
       <ul class="uploads" aria-label={t("uploads")}>
         {queue.uploads.map(item)}
       </ul>
-      <Form action={t("fetch")} work={fetchUrl} say={say}>
+      <Form action={t("fetch")} work={fetchUrl} showProblem={showProblem}>
         <Field label={t("orFromUrl")}>
           <input name="url" type="url" required placeholder="https://…" dir="auto" />
         </Field>

@@ -1,4 +1,4 @@
-// The tab Trail: who did what through console and API.
+// The tab Audit log: who did what through console and API.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -55,22 +55,22 @@ interface Page {
   next: string | undefined;
 }
 
-/** Parameters of `GET /v1/trail`. */
+/** Parameters of `GET /v1/audit-log`. */
 type Filter = Record<string, string>;
 
 /** The newest entries that match a filter, and older ones page by page. */
-export function TrailTab({ api, say }: TabProps): JSX.Element {
+export function AuditLogTab({ api, showProblem }: TabProps): JSX.Element {
   const [filter, setFilter] = useState<Filter>({});
   // Where each page after the first begins; the last is shown.
   const [starts, setStarts] = useState<string[]>([]);
   const before = starts.at(-1) ?? "";
 
-  // A search may read the whole trail, so only the plain first page follows what happens.
+  // A search may read the whole audit log, so only the plain first page follows what happens.
   const isPlain = before === "" && Object.values(filter).every((value) => value === "");
   const [page, reload] = usePolled(
     () => loadPage(api, filter, before),
     [filter, before],
-    say,
+    showProblem,
     isPlain ? EVERY_MS : Infinity,
   );
 
@@ -85,8 +85,8 @@ export function TrailTab({ api, say }: TabProps): JSX.Element {
   const next = page?.next;
 
   return (
-    <section aria-label={t("trail")}>
-      <Form action={t("search")} work={search} say={say}>
+    <section aria-label={t("auditLog")}>
+      <Form action={t("search")} work={search} showProblem={showProblem}>
         <Field label={t("searchText")}>
           <input name="text" type="search" dir="auto" />
         </Field>
@@ -105,7 +105,7 @@ export function TrailTab({ api, say }: TabProps): JSX.Element {
         </Field>
       </Form>
       <Table
-        label={t("trail")}
+        label={t("auditLog")}
         columns={columns()}
         rows={page?.entries}
         rowKey={({ id }) => id}
@@ -113,19 +113,22 @@ export function TrailTab({ api, say }: TabProps): JSX.Element {
         finds={false}
       />
       <div class="actions">
-        {starts.length > 0 && <Action text={t("newer")} work={() => setStarts(starts.slice(0, -1))} say={say} />}
-        {next && <Action text={t("older")} work={() => setStarts([...starts, next])} say={say} />}
+        {starts.length > 0 && (
+          <Action text={t("newer")} work={() => setStarts(starts.slice(0, -1))} showProblem={showProblem} />
+        )}
+        {next && <Action text={t("older")} work={() => setStarts([...starts, next])} showProblem={showProblem} />}
       </div>
     </section>
   );
 }
 
-/** The server looks at a part of the trail in each request, so a page may take several. */
+/** The server looks at a part of the audit log in each request, so a page may take several. */
 async function loadPage(api: Api, filter: Filter, start: string): Promise<Page> {
   const entries: Entry[] = [];
   let next: string | undefined = start;
   while (next !== undefined && entries.length < PAGE_ENTRIES) {
     const query = new URLSearchParams({ ...filter, before: next, limit: String(PAGE_ENTRIES - entries.length) });
+    // The released name of the route, which the older nodes of a cluster that is being upgraded know too.
     const part: Partial<Page> = await api.get<Partial<Page>>(`/v1/trail?${query}`);
     entries.push(...(part.entries ?? []));
     next = part.next;

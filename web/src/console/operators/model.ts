@@ -29,7 +29,7 @@ const ROLE_OF_TAB: Record<string, Role> = {
   operators: "admin",
   pages: "admin",
   sms: "admin",
-  trail: "admin",
+  "audit-log": "admin",
 };
 
 /** Whether a tab is of use to a role. */

@@ -23,17 +23,17 @@ interface Issued {
 }
 
 /** The list of operators, and a form that adds one. */
-export function OperatorsTab({ api, say }: TabProps): JSX.Element {
+export function OperatorsTab({ api, showProblem }: TabProps): JSX.Element {
   const [operators, reload] = usePolled(
     async () => (await api.get<{ operators?: Operator[] }>(PATH)).operators ?? [],
     [],
-    say,
+    showProblem,
   );
   const [issued, setIssued] = useState<Issued>();
   const [own] = usePolled(
     async () => (isSession(api.token) ? (await api.get<Session>(SESSION_PATH)).operator.name : ""),
     [],
-    say,
+    showProblem,
     Infinity,
   );
 
@@ -63,21 +63,21 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
           about={name}
           question={t("resetSure")}
           work={() => resetPassword(name)}
-          say={say}
+          showProblem={showProblem}
         />
       )}
       <Action
         text={t(disabled ? "enable" : "disable")}
         about={name}
         work={() => change(name, "PATCH", { disabled: !disabled })}
-        say={say}
+        showProblem={showProblem}
       />
       <Action
         text={t("remove")}
         about={name}
         question={t("removeSure")}
         work={() => change(name, "DELETE")}
-        say={say}
+        showProblem={showProblem}
       />
     </>
   );
@@ -87,7 +87,12 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
       title: t("role"),
       value: ({ role }) => t(role),
       cell: (row) => (
-        <RoleCell key={row.role} operator={row} say={say} save={(role) => change(row.name, "PATCH", { role })} />
+        <RoleCell
+          key={row.role}
+          operator={row}
+          showProblem={showProblem}
+          save={(role) => change(row.name, "PATCH", { role })}
+        />
       ),
     },
     { title: t("signsInBy"), value: ({ signIn }) => t(signIn) },
@@ -102,7 +107,7 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
 
   return (
     <section aria-label={t("operators")}>
-      <Form action={t("add")} work={add} say={say}>
+      <Form action={t("add")} work={add} showProblem={showProblem}>
         <Field label={t("name")}>
           <input
             name="name"
@@ -149,11 +154,11 @@ export function OperatorsTab({ api, say }: TabProps): JSX.Element {
 function RoleCell({
   operator,
   save,
-  say,
+  showProblem,
 }: {
   operator: Operator;
   save: (role: string) => Promise<void>;
-  say: TabProps["say"];
+  showProblem: TabProps["showProblem"];
 }): JSX.Element {
   const [chosen, setChosen] = useState<string>(operator.role);
   if (operator.signIn === "oidc") return <>{t(operator.role)}</>;
@@ -167,7 +172,7 @@ function RoleCell({
       >
         {roleOptions()}
       </select>
-      {chosen !== operator.role && <Action text={t("save")} work={() => save(chosen)} say={say} />}
+      {chosen !== operator.role && <Action text={t("save")} work={() => save(chosen)} showProblem={showProblem} />}
     </div>
   );
 }

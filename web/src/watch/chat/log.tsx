@@ -16,8 +16,8 @@ const FOLLOW_PX = 60;
 /** What a host's last action did. */
 interface Outcome {
   text: string;
-  /** The line whose sender is restrained, if that can be undone. */
-  restrained?: Line;
+  /** The line whose sender is muted or banned, if that can be undone. */
+  mutedOrBanned?: Line;
 }
 
 export function Log({ chat }: { chat: Chat }): JSX.Element {
@@ -70,7 +70,7 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
       (error: unknown) => setOutcome({ text: problemOf(error).title }),
     );
   };
-  const restrained = outcome?.restrained;
+  const mutedOrBanned = outcome?.mutedOrBanned;
 
   return (
     <>
@@ -97,11 +97,11 @@ export function Log({ chat }: { chat: Chat }): JSX.Element {
       </div>
       <div class="talk-outcome" role="status">
         {outcome?.text}
-        {restrained && (
+        {mutedOrBanned && (
           <button
             type="button"
             class="quiet"
-            onClick={() => act(chat.lift(restrained), { text: t("lifted", { name: restrained.name }) })}
+            onClick={() => act(chat.lift(mutedOrBanned), { text: t("lifted", { name: mutedOrBanned.name }) })}
           >
             {t("undo")}
           </button>
@@ -156,14 +156,14 @@ function Actions({
           <button
             type="button"
             class="quiet"
-            onClick={() => act(chat.mute(line), { text: t("muted", { name }), restrained: line })}
+            onClick={() => act(chat.mute(line), { text: t("muted", { name }), mutedOrBanned: line })}
           >
             {t("mute")}
           </button>
           <button
             type="button"
             class="quiet"
-            onClick={() => act(chat.ban(line), { text: t("banned", { name }), restrained: line })}
+            onClick={() => act(chat.ban(line), { text: t("banned", { name }), mutedOrBanned: line })}
           >
             {t("ban")}
           </button>

@@ -11,7 +11,7 @@ import { t } from "../../words/watch-chat";
 import type { Chat } from "./chat";
 import css from "./chat.css" with { type: "text" };
 import { Log } from "./log";
-import { isNamed } from "./seat";
+import { isNamed } from "./session";
 
 export { Chat } from "./chat";
 
@@ -41,7 +41,7 @@ export function ChatPanel({ chat }: { chat: Chat }): JSX.Element {
 
 export function ChatButtons({ chat, canAsk }: { chat: Chat; canAsk: boolean }): JSX.Element {
   const [hearts, setHearts] = useState<number[]>([]);
-  const { kind } = chat.standing;
+  const { kind } = chat.joinRequest;
 
   const like = (): void => {
     chat.like();
@@ -49,7 +49,7 @@ export function ChatButtons({ chat, canAsk }: { chat: Chat; canAsk: boolean }): 
       setHearts([...hearts.slice(1 - HEARTS_MAX), Math.random()]);
   };
   const ask = (): void => {
-    chat.ask();
+    chat.toggleJoinRequest();
     document.querySelector<HTMLElement>(".talk-name input")?.focus();
   };
 
@@ -114,7 +114,7 @@ function MessageForm({ chat, takesFocus }: { chat: Chat; takesFocus: boolean }):
 
     area.value = "";
     try {
-      await chat.say(text);
+      await chat.sendText(text);
       setProblem("");
     } catch (error) {
       // Give the words back, unless new ones were begun.

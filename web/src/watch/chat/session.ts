@@ -25,13 +25,13 @@ interface Pass {
 export type Presence = "joining" | "joined" | "banned" | "refused";
 
 /** What happens there. */
-export interface SeatEvents {
+export interface ChatSessionEvents {
   batch(batch: LiveBatch): void;
   presence(presence: Presence): void;
 }
 
-/** The seat. Its identity stays the same for as long as the tab is open. */
-export class Seat {
+/** The viewer's identity stays the same for as long as the tab is open. */
+export class ChatSession {
   private pass: Pass | undefined;
   private link: Link | undefined;
   private likes = 0;
@@ -40,7 +40,7 @@ export class Seat {
 
   constructor(
     private readonly place: Place,
-    private readonly events: SeatEvents,
+    private readonly events: ChatSessionEvents,
   ) {}
 
   /** The name of the chat; empty before there is a pass. */
@@ -53,7 +53,7 @@ export class Seat {
     return this.pass?.identity ?? "";
   }
 
-  /** Takes a seat, or the same again under another name. */
+  /** Joins the chat, or joins again under another name. */
   enter(name: string): void {
     this.close();
 
@@ -78,12 +78,12 @@ export class Seat {
   }
 
   /** Resolves when the live chat has accepted it. */
-  async say(text: string): Promise<void> {
+  async sendText(text: string): Promise<void> {
     await this.send({ text: { text } });
   }
 
   /** Asks to be let into the call, or takes that back. */
-  async ask(wanted: boolean): Promise<void> {
+  async requestToJoin(wanted: boolean): Promise<void> {
     const summary = wanted ? "asks to join" : "does not ask to join any more";
     await this.send({ custom: { kind: wanted ? ASK : ASK_BACK, summary } });
   }
@@ -113,7 +113,7 @@ export class Seat {
   }
 
   private async send(content: Content): Promise<void> {
-    if (this.link === undefined) throw new Error("no seat was taken");
+    if (this.link === undefined) throw new Error("the chat was not joined");
     try {
       await this.link.ask({ liveSend: { room: this.room, content } });
     } catch (error) {

@@ -1,4 +1,4 @@
-// A host's form for the stream's card.
+// A host's form for the stream's details.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -6,29 +6,29 @@ import { Api, problemOf } from "../../core/api";
 import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
 import { t } from "../../words/watch-dialogs";
-import { type Card, cardPath } from "../card";
+import { type StreamDetails, detailsPath } from "../details";
 import type { Place } from "../place";
 import { Dialog, Field, Switch } from "./dialog";
 
 interface Props {
   place: Place;
-  card: Card;
+  details: StreamDetails;
   token: string;
   saved: () => void;
   close: () => void;
 }
 
-export function Edit({ place, card, token, saved, close }: Props): JSX.Element {
-  const [title, setTitle] = useState(card.title);
-  const [description, setDescription] = useState(card.description);
-  const [start, setStart] = useState(localTime(card.startsAt));
-  const [chat, setChat] = useState(card.chat);
+export function Edit({ place, details, token, saved, close }: Props): JSX.Element {
+  const [title, setTitle] = useState(details.title);
+  const [description, setDescription] = useState(details.description);
+  const [start, setStart] = useState(localTime(details.startsAt));
+  const [chat, setChat] = useState(details.chat);
   const [problem, setProblem] = useState<Problem>();
 
   const save = async (form: HTMLFormElement): Promise<void> => {
     const startsAt = start === "" ? 0 : new Date(start).getTime();
     try {
-      await new Api(token).ask("PUT", cardPath(place), { title, description, startsAt, chat });
+      await new Api(token).ask("PUT", detailsPath(place), { title, description, startsAt, chat });
       saved();
       form.closest("dialog")?.close();
     } catch (error) {

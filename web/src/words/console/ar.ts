@@ -24,7 +24,7 @@ export const words: Translation<typeof en> = {
   tabSms: "الرسائل النصية",
   tabNodes: "العقد",
   tabOperators: "المشغّلون",
-  tabTrail: "سجل الإجراءات",
+  tabAuditLog: "سجل الإجراءات",
   tabFailed: "تعذّر تحميل هذا القسم.",
   tabFailedAdvice: "أعد تحميل الصفحة، من عقدة أخرى إن كانت هذه متوقفة.",
 

@@ -24,7 +24,7 @@ export const words: Translation<typeof en> = {
   tabSms: "SMS",
   tabNodes: "Knoten",
   tabOperators: "Betreiber",
-  tabTrail: "Protokoll",
+  tabAuditLog: "Protokoll",
   tabFailed: "Dieser Bereich konnte nicht geladen werden.",
   tabFailedAdvice: "Laden Sie die Seite neu, von einem anderen Knoten, falls dieser angehalten ist.",
 

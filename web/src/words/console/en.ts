@@ -21,7 +21,7 @@ export const en = {
   tabSms: "SMS",
   tabNodes: "Nodes",
   tabOperators: "Operators",
-  tabTrail: "Trail",
+  tabAuditLog: "Audit log",
   tabFailed: "This tab could not be loaded.",
   tabFailedAdvice: "Load the page again, from another node if this one has stopped.",
 

@@ -24,7 +24,7 @@ export const words: Translation<typeof en> = {
   tabSms: "SMS",
   tabNodes: "Nodos",
   tabOperators: "Operadores",
-  tabTrail: "Auditoría",
+  tabAuditLog: "Auditoría",
   tabFailed: "No se pudo cargar esta sección.",
   tabFailedAdvice: "Vuelve a cargar la página, desde otro nodo si este se ha detenido.",
 

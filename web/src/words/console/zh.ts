@@ -24,7 +24,7 @@ export const words: Translation<typeof en> = {
   tabSms: "短信",
   tabNodes: "节点",
   tabOperators: "运维人员",
-  tabTrail: "操作记录",
+  tabAuditLog: "操作记录",
   tabFailed: "无法加载此栏目。",
   tabFailedAdvice: "请重新加载页面；如果此节点已停止，请从其他节点加载。",
 

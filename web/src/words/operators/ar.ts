@@ -39,7 +39,7 @@ export const words: Translation<typeof en> = {
   removeSure: "تأكيد الإزالة؟",
   changesEndSessions:
     "كل تغيير ينهي جلسات المشغّل فورًا. من يأتي عبر موفّر الهوية يمكنه العودة بعد إزالته، فعطّله بدلًا من ذلك.",
-  trail: "سجل الإجراءات",
+  auditLog: "سجل الإجراءات",
   noEntries: "لم يُعثر على إجراءات.",
   search: "بحث",
   searchText: "الاسم أو الإجراء أو الهدف",

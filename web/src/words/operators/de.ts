@@ -39,7 +39,7 @@ export const words: Translation<typeof en> = {
   removeSure: "Wirklich entfernen?",
   changesEndSessions:
     "Jede Änderung beendet die Sitzungen des Betreibers sofort. Wer vom Identitätsanbieter kommt, kann sich nach dem Entfernen wieder anmelden: Deaktivieren Sie das Konto stattdessen.",
-  trail: "Protokoll",
+  auditLog: "Protokoll",
   noEntries: "Keine Aktionen gefunden.",
   search: "Suchen",
   searchText: "Name, Aktion oder Ziel",

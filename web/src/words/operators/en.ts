@@ -1,4 +1,4 @@
-// Texts of an operator's account, and of the tabs Operators and Trail.
+// Texts of an operator's account, and of the tabs Operators and Audit log.
 
 export const en = {
   viewer: "Viewer",
@@ -6,7 +6,7 @@ export const en = {
   admin: "Admin",
   viewerMay: "Sees figures and lists, and changes nothing.",
   moderatorMay: "Also mutes, removes and bans people, and deletes what they have sent.",
-  adminMay: "Does everything, manages operators and reads the trail.",
+  adminMay: "Does everything, manages operators and reads the audit log.",
   yourAccount: "Your account",
   currentPassword: "Current password",
   newPassword: "New password",
@@ -36,7 +36,7 @@ export const en = {
   removeSure: "Really remove?",
   changesEndSessions:
     "Every change ends the operator’s sessions at once. Somebody from the identity provider can come back after a removal: disable them instead.",
-  trail: "Trail",
+  auditLog: "Audit log",
   noEntries: "No actions were found.",
   search: "Search",
   searchText: "Name, action or target",

@@ -39,7 +39,7 @@ export const words: Translation<typeof en> = {
   removeSure: "¿Eliminar?",
   changesEndSessions:
     "Cada cambio termina al instante las sesiones del operador. Quien viene del proveedor de identidad puede volver tras ser eliminado: desactívalo en su lugar.",
-  trail: "Auditoría",
+  auditLog: "Auditoría",
   noEntries: "No se encontraron acciones.",
   search: "Buscar",
   searchText: "Nombre, acción u objeto",

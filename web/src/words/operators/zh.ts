@@ -38,7 +38,7 @@ export const words: Translation<typeof en> = {
   remove: "移除",
   removeSure: "确定移除？",
   changesEndSessions: "任何更改都会立即结束该运维人员的会话。来自身份提供方的人员被移除后仍可再次登录，请改为停用。",
-  trail: "操作记录",
+  auditLog: "操作记录",
   noEntries: "未找到操作。",
   search: "搜索",
   searchText: "名称、操作或对象",
