@@ -5,12 +5,11 @@ use axum::{
     extract::{Request, State},
     http::{StatusCode, request::Parts},
 };
-use im_core::wire::pb;
-use im_server::rest::message::parse;
 use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters, admit, object},
 };
+use platform_protojson::{message::parse, pb};
 use proto::{error::ErrorCode, time::LogTime};
 use serde::de::DeserializeOwned;
 use state_machine::operators::{self, Change, Command, Credential, Operator, Operators, Role};

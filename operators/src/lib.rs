@@ -21,10 +21,10 @@ mod trail;
 use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use axum::Router;
-use im_server::Hasher;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
+use platform_password::Hasher;
 use tokio::task::AbortHandle;
 
 pub use self::{

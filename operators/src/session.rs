@@ -3,8 +3,8 @@
 use aws_lc_rs::digest::{SHA256, digest};
 use axum::http::request::Parts;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use im_core::wire::pb;
 use platform_http::Error;
+use platform_protojson::pb;
 use proto::{error::ErrorCode, level::Level, time::LogTime};
 use state_machine::operators::{
     self, Command, Credential, Operator, ProviderClaims, Role, SessionDigest, SignIn,

@@ -7,13 +7,12 @@ use axum::{
     extract::{Request, State},
     http::request::Parts,
 };
-use im_core::wire::pb;
-use im_server::rest::message::message;
 use platform_http::{
     Error, client_address,
     rate_limit::network_of,
     rest::{Endpoints, Operation},
 };
+use platform_protojson::{message::message, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_machine::operators::{self, Command, Credential, NAME_BYTES_MAX, Operator, Operators};
 use tokio::time::Instant;

@@ -127,7 +127,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "state/machine/src/standing",
             "state/machine/src/door", "gateway/src/api/door.", "gateway/src/rest/doors/",
-            "platform/auth/src/invite_link", "node/src/invite.", "web/src/door/",
+            "platform/auth/src/invite_link", "node/src/invite.", "web/src/admission/",
         ],
         scenarios: &["e2e/door", "e2e/guides/calls-pages.", "e2e/rights.", "solo/class."],
     },
@@ -152,7 +152,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "operators/", "state/machine/src/operators/", "state/machine/src/trail/",
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
-            "web/src/words/", "platform/outbound/",
+            "web/src/words/", "platform/outbound/", "platform/password/",
         ],
         scenarios: &["e2e/console.", "e2e/operators/", "e2e/routes.", "e2e/sms/page.", "solo/library/pages."],
     },
@@ -160,7 +160,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "chat",
         sources: &[
             "im/", "state/chat/", "state/folding/", "proto/src/im", "state/machine/src/chat",
-            "state/machine/src/exports/",
+            "state/machine/src/exports/", "platform/password/", "platform/protojson/",
             "state/machine/src/reports/", "node/src/search_index.", "im/schema/",
             "im/server/src/viewers.", "state/machine/src/erasures/",
             "state/machine/src/audience.", "state/machine/src/gifts/", "state/machine/src/envelopes/",
@@ -354,6 +354,11 @@ pub(crate) const PARTS: &[Part] = &[
         name: "Tencent's APIs",
         sources: &["media/compat/"],
         scenarios: &["e2e/guides/from-tencent.", "e2e/library/mps.", "e2e/library/vod.", "e2e/live/tencent."],
+    },
+    Part {
+        name: "manual",
+        sources: &["manual/", "gateway/src/web/manual.", "node/src/book."],
+        scenarios: &["e2e/reference."],
     },
     Part {
         name: "packages",

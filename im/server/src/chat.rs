@@ -22,6 +22,7 @@ use im_core::{
 use parking_lot::Mutex;
 use platform_auth::{Claims, Reloadable, secret::Secrets};
 use platform_http::{ApiState, Error, idempotency::IdempotencyCache, rate_limit::RequestLimits};
+use platform_password::Hasher;
 use proto::{
     id::NodeId,
     im::{
@@ -46,7 +47,6 @@ use tokio::{
 
 use crate::{
     mint::Mint,
-    password::Hasher,
     review::{Reviewer, order::Order},
 };
 

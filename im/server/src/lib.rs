@@ -4,7 +4,7 @@
 //!
 //! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
 //! [`review`] what the back end is asked, and `hold` requests that wait for it; [`mint`] ids;
-//! `password` hashes; [`ServiceContext`] what files, push, callbacks and SMS are started with.
+//! [`ServiceContext`] what files, push, callbacks and SMS are started with.
 
 mod announcer;
 mod blocks;
@@ -17,8 +17,6 @@ mod hold;
 pub mod log;
 pub mod mint;
 mod older_level;
-mod password;
-mod password_hash;
 pub mod rest;
 pub mod review;
 pub mod socket;
@@ -31,5 +29,3 @@ pub use context::ServiceContext;
 pub use device_prober::{ConnectedDevice, DeviceProber};
 pub use im_core::config::{Config, Limits, RestLimits};
 pub use mint::Mint;
-pub use password::Hasher;
-pub use password_hash::{PasswordHash, PasswordHashError};

@@ -8,11 +8,10 @@ use axum::{
     http::{Extensions, request::Parts},
     response::Response,
 };
-use im_server::rest::Decision;
 use parking_lot::Mutex;
 use platform_http::{
     client_address,
-    rest::{BodyCopy, pairs},
+    rest::{BodyCopy, Decision, pairs},
 };
 use state_machine::trail::{Actor, ActorKind, Entry};
 

@@ -1,11 +1,11 @@
 //! The endpoint of the trail: `/v1/trail`.
 
 use axum::{Json, extract::State, http::request::Parts};
-use im_core::wire::pb;
 use platform_http::{
     Error,
     rest::{Endpoints, Operation, query_of},
 };
+use platform_protojson::pb;
 use proto::time::LogTime;
 use state_machine::trail::{self, ActorKind, Entry, Filter, Outcome, Position};
 

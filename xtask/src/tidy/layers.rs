@@ -10,6 +10,8 @@ pub(crate) const ORDER: &[&str] = &[
     "sfu",
     "mesh",
     "state",
+    // It describes the bodies of every part, and uses no crate of ours.
+    "im/schema",
     "platform",
     "storage",
     "cluster",
@@ -20,6 +22,7 @@ pub(crate) const ORDER: &[&str] = &[
     "media",
     "operators",
     "gateway",
+    "manual",
     "node",
     "sdk",
     "examples",
@@ -75,7 +78,8 @@ const GATEWAY: &str = "gateway";
 
 /// Dependencies of any kind that point against `order`, and folders that are not in it.
 pub(crate) fn against_order(graph: &Graph, order: &[&str]) -> Vec<String> {
-    let rank = |path: &str| order.iter().position(|folder| *folder == top_folder(path));
+    let position = |path: &str| order.iter().position(|folder| *folder == path);
+    let rank = |path: &str| position(path).or_else(|| position(top_folder(path)));
     let mut broken = Vec::new();
 
     for (id, path) in &graph.members {

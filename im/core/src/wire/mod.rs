@@ -8,13 +8,13 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use prost::{Message as _, encoding};
 
 mod json;
-pub mod normalise;
 #[cfg(test)]
 mod tests;
 
 /// Types generated from the schema.
 pub use im_schema as pb;
 pub use platform_http::error::FieldError;
+pub use platform_protojson::normalise;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;

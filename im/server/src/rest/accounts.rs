@@ -20,6 +20,7 @@ use platform_http::{
     rate_limit::network_of,
     rest::{Operation, encode, idempotency_key, object, query_of, respond},
 };
+use platform_password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -35,14 +36,15 @@ use proto::{
 use tokio::time::Instant;
 
 use super::{
-    decision::{Decision, respond_decided},
+    Decision,
+    decision::respond_decided,
     erasures,
     handle::{called, caller},
     import::{ImportBody, Importer, Rows},
     passwords, review_options,
 };
 use crate::{
-    Chat, PasswordHash,
+    Chat,
     rest::message::read,
     review::{SignUp, Subject},
 };

@@ -1,13 +1,14 @@
 //! Calls in conversations: start, answer, join and decline.
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::request::Parts};
 use im_core::{requests, wire::pb};
 use platform_auth::{Token, lineage::Lineage};
 use platform_http::{
-    Error,
+    Error, idempotency,
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{
+    error::NodeError,
     id::RoomName,
     im::{
         self, ConversationId, MessageOptions, Reply, Sequence, UserId,
@@ -24,7 +25,8 @@ use tokio::time::Instant;
 
 use super::{
     ChatCaller, ChatRestRequest,
-    service::{acting_user, for_user, read},
+    repetition::Repetition,
+    service::{acting_user, for_user, keyed, read},
 };
 use crate::{Chat, calls::to_wire, review::ReviewOptions};
 
@@ -64,10 +66,10 @@ const RINGING: Operation =
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
-        .route(START, start)
-        .route(DECLINE, decline)
-        .route(ANSWER, answer)
-        .route(JOIN, join)
+        .route(keyed(&START), start)
+        .route(keyed(&DECLINE), decline)
+        .route(keyed(&ANSWER), answer)
+        .route(keyed(&JOIN), join)
         .route(RINGING, ringing)
 }
 
@@ -81,30 +83,51 @@ async fn start(
     let user = acting_user(&request.caller)?;
     check_enabled(&chat)?;
 
+    let repetition = request.repetition(&chat)?;
+    let change = async {
+        let caller = &request.caller;
+        let action = begin(&chat, caller, &repetition, &conversation, user, is_video).await?;
+        enter(&chat, caller, &repetition, conversation, action).await
+    };
+    repetition.respond(change).await
+}
+
+/// Sends the message of a new call, if one is needed, and returns how the user enters.
+async fn begin(
+    chat: &Chat,
+    caller: &ChatCaller,
+    repetition: &Repetition<'_>,
+    conversation: &ConversationId,
+    user: UserId,
+    is_video: bool,
+) -> Result<Action, Error> {
     let id = conversation.clone();
-    let (has_call, is_large) = read(&chat, move |rows| {
+    let request = repetition.request.clone();
+    let (has_call, is_large, first) = read(chat, move |rows| {
         let is_large = ChatRows(rows).head(&id).is_some_and(|it| it.members > RINGING_MEMBERS_MAX);
-        (calls::of_conversation(rows, &id).is_some(), is_large)
+        let first = request.map_or(Ok(None), |request| request.first_output::<Option<Call>>(rows));
+        (calls::of_conversation(rows, &id).is_some(), is_large, first)
     })
     .await?;
-    if has_call {
-        return enter(&chat, &request.caller, conversation, Action::Join(user)).await;
+    if has_call || first.map_err(NodeError::from)?.is_some() {
+        return Ok(Action::Join(user));
     }
 
     chat.attempts.minute(Instant::now(), format!("call {user}"), STARTS_PER_MINUTE_MAX)?;
+    // Not the request's key itself, which may be that of a message that the user has written.
+    let key = repetition.key.map(|key| idempotency::key(&idempotency::name(&[b"call", &key])));
     let send = Send {
         conversation: conversation.clone(),
-        key: chat.mint.key(chat.shared.clock.now()),
+        key: key.unwrap_or_else(|| chat.mint.key(chat.shared.clock.now())),
         content: calls::message_content(is_video, None),
         // Where it rings, the ringing is the notification.
         options: MessageOptions { no_push: !is_large, ..MessageOptions::default() },
     };
-    let seq = send_message(&chat, &request.caller, send).await?;
+    let seq = send_message(chat, caller, send).await?;
 
     let room = format!("{ROOM_PREFIX}{}", hex::encode(chat.mint.bytes::<12>()));
     let room = RoomName::from(room.as_str());
-    let action = Action::Start { user, seq, room, is_video };
-    enter(&chat, &request.caller, conversation, action).await
+    Ok(Action::Start { user, seq, room, is_video })
 }
 
 async fn answer(
@@ -120,27 +143,35 @@ async fn answer(
     };
 
     let action = Action::Answer { user, device };
-    enter(&chat, &request.caller, requests::conversation(&conversation)?, action).await
+    let conversation = requests::conversation(&conversation)?;
+    let repetition = request.repetition(&chat)?;
+    repetition.respond(enter(&chat, &request.caller, &repetition, conversation, action)).await
 }
 
 async fn join(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
     caller: ChatCaller,
+    parts: Parts,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
-    let user = acting_user(&caller)?;
-    enter(&chat, &caller, requests::conversation(&conversation)?, Action::Join(user)).await
+    let action = Action::Join(acting_user(&caller)?);
+    let conversation = requests::conversation(&conversation)?;
+    let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
+    repetition.respond(enter(&chat, &caller, &repetition, conversation, action)).await
 }
 
 async fn decline(
     State(chat): State<Chat>,
     PathParameters(conversation): PathParameters<String>,
     caller: ChatCaller,
+    parts: Parts,
 ) -> Result<Json<pb::ChatCall>, Error> {
     let action = Action::Decline(acting_user(&caller)?);
     let conversation = requests::conversation(&conversation)?;
-    let call = submit(&chat, &Command::Call(calls::Command { conversation, action })).await?;
-    Ok(Json(to_wire(&call)))
+    let repetition = Repetition::of(&chat, &caller, &parts, &[])?;
+    let command = Command::Call(calls::Command { conversation, action });
+    let command = repetition.command(Command::Once, command);
+    repetition.respond(async { Ok(Json(to_wire(&submit(&chat, &command).await?))) }).await
 }
 
 async fn ringing(
@@ -180,6 +211,7 @@ async fn submit(chat: &Chat, command: &Command) -> Result<Call, Error> {
 async fn enter(
     chat: &Chat,
     caller: &ChatCaller,
+    repetition: &Repetition<'_>,
     conversation: ConversationId,
     action: Action,
 ) -> Result<Json<pb::ChatCallAccess>, Error> {
@@ -195,7 +227,7 @@ async fn enter(
     } else {
         Command::Call(command)
     };
-    let call = submit(chat, &command).await?;
+    let call = submit(chat, &repetition.command(Command::Once, command)).await?;
     let token = room_token(chat, &call, user).await?;
     // A logout from here on ends the token, and one since the request began would not.
     if let Some(login) = caller.token() {

@@ -21,7 +21,9 @@ use proto::{
 };
 use state_machine::erasures::{self, Command, Erasure, Erasures, Output, Removal};
 
-use super::{ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller};
+use super::{
+    ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller, service::keyed,
+};
 use crate::Chat;
 
 const LIST: Operation = Operation {
@@ -69,8 +71,8 @@ pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
         .route(LIST, list)
         .route(SHOW, show)
-        .route(REMOVE_EVERYWHERE, remove_everywhere)
-        .route(REMOVE_IN_GROUP, remove_in_group)
+        .route(keyed(&REMOVE_EVERYWHERE), remove_everywhere)
+        .route(keyed(&REMOVE_IN_GROUP), remove_in_group)
         .route(LIST_REMOVALS, list_removals)
 }
 
@@ -184,7 +186,13 @@ async fn remove(
     let user = requests::user(user)?;
     let command = Command::RemoveMessages { actor: request.caller.actor(), user, group };
 
-    let submitted = chat.shared.submit::<Erasures>(&command).await;
+    let repetition = request.repetition(chat)?;
+    let command = repetition.command(Command::Once, command);
+    repetition.respond(submit_removal(chat, &command)).await
+}
+
+async fn submit_removal(chat: &Chat, command: &Command) -> Result<Json<pb::MessageRemoval>, Error> {
+    let submitted = chat.shared.submit::<Erasures>(command).await;
     if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_removals_refused_total").increment(1);
     }

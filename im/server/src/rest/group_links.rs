@@ -1,6 +1,6 @@
 //! Invitation links of groups. A code is never part of a path, because paths are logged.
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::request::Parts};
 use im_core::{requests, wire::pb};
 use platform_http::{
     Error,
@@ -8,14 +8,18 @@ use platform_http::{
 };
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{self, ConversationId, GroupId, UserId, command::GroupAction},
+    im::{
+        self, ConversationId, GroupId, UserId,
+        command::{GroupAction, Guard},
+    },
 };
 use state_chat::ChatRows;
 use state_machine::chat_invitations::{ChatInvitations, Command, links};
 
 use super::{
     ChatCaller, ChatRestRequest,
-    service::{acting_user, for_user, read},
+    repetition::Repetition,
+    service::{acting_user, for_user, keyed, read},
 };
 use crate::{Chat, review::ReviewOptions};
 
@@ -54,10 +58,10 @@ const ACCEPT: Operation = for_user(
 pub(super) fn endpoints() -> Endpoints<Chat> {
     Endpoints::default()
         .route(GET, get)
-        .route(CREATE, create)
-        .route(DELETE, delete)
+        .route(keyed(&CREATE), create)
+        .route(keyed(&DELETE), delete)
         .route(PREVIEW, preview)
-        .route(ACCEPT, accept)
+        .route(keyed(&ACCEPT), accept)
 }
 
 async fn get(
@@ -72,17 +76,19 @@ async fn create(
     State(chat): State<Chat>,
     PathParameters(group): PathParameters<String>,
     caller: ChatCaller,
+    parts: Parts,
 ) -> Result<Json<pb::GroupLink>, Error> {
     let code = hex::encode(chat.mint.bytes::<16>());
-    replace(&chat, requests::group_id(&group)?, &caller, Some(code)).await
+    replace(&chat, requests::group_id(&group)?, &caller, &parts, Some(code)).await
 }
 
 async fn delete(
     State(chat): State<Chat>,
     PathParameters(group): PathParameters<String>,
     caller: ChatCaller,
+    parts: Parts,
 ) -> Result<Json<pb::GroupLink>, Error> {
-    replace(&chat, requests::group_id(&group)?, &caller, None).await
+    replace(&chat, requests::group_id(&group)?, &caller, &parts, None).await
 }
 
 async fn preview(
@@ -100,7 +106,19 @@ async fn accept(
 ) -> Result<Json<pb::GroupInvitation>, Error> {
     let pb::GroupLinkCode { code } = request.body()?;
     let user = acting_user(&request.caller)?;
-    let group = group_of(&chat, code).await?;
+    let repetition = request.repetition(&chat)?;
+    repetition.respond(join(&chat, &repetition, user, code)).await
+}
+
+async fn join(
+    chat: &Chat,
+    repetition: &Repetition<'_>,
+    user: UserId,
+    code: String,
+) -> Result<Json<pb::GroupInvitation>, Error> {
+    let group = group_of(chat, code).await?;
+    let key = repetition.request.as_ref().map(|keyed| keyed.request);
+    let guard = Guard { key, ..Guard::default() };
 
     // Bans, limits and the review of joins still apply.
     let id = group.clone();
@@ -108,21 +126,28 @@ async fn accept(
     let join = GroupAction::JoinByLink { maker };
     let command = im::Command {
         actor: Chat::by_backend(Some(user.clone())),
-        action: im::Action::Group { group: group.clone(), action: join },
+        action: im::Action::Group { group: group.clone(), action: join }.with_guard(guard),
     };
     chat.change_reviewed(command, ReviewOptions::default()).await?;
-    describe(&chat, group, user).await
+    describe(chat, group, user).await
 }
 
 async fn replace(
     chat: &Chat,
     group: GroupId,
     caller: &ChatCaller,
+    parts: &Parts,
     code: Option<String>,
 ) -> Result<Json<pb::GroupLink>, Error> {
     let command = links::Command { group: group.clone(), by: caller.user.clone(), code };
-    chat.shared.submit::<ChatInvitations>(&Command::Link(command)).await?;
-    link_of(chat, group, caller).await
+    let repetition = Repetition::of(chat, caller, parts, &[])?;
+    let command = repetition.command(Command::Once, Command::Link(command));
+
+    let change = async {
+        chat.shared.submit::<ChatInvitations>(&command).await?;
+        link_of(chat, group, caller).await
+    };
+    repetition.respond(change).await
 }
 
 async fn link_of(

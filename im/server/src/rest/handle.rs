@@ -19,9 +19,7 @@ use im_core::{
 use platform_http::{
     Error, LowerRole,
     idempotency::{self, Name},
-    rest::{
-        PathParameters, encode, idempotency_key, method_filter, object, pairs, query_of, respond,
-    },
+    rest::{PathParameters, encode, method_filter, object, pairs, query_of, respond},
 };
 use proto::im::{
     Command, Query,
@@ -33,7 +31,9 @@ use serde_json::{Map, Value};
 use tokio::time::Instant;
 
 use super::{
-    fields, review_options,
+    fields,
+    repetition::Repetition,
+    review_options,
     routes::{Acting, Route},
 };
 use crate::{Chat, rest::message::read, review::ReviewOptions};
@@ -171,17 +171,14 @@ async fn serve(
     if caller.user.is_none() && route.acting == Acting::User {
         return Err(USER_MISSING);
     }
-    let now = Instant::now();
-    let acting = caller.user.as_ref().map_or("", |user| user.as_str());
-    let name = format!("{} {acting}", caller.name());
-    let key = if route.is_query() { None } else { idempotency_key(&name, &parts.headers)? };
-    let target = parts.uri.path().as_bytes();
-    let asked = idempotency::name(&[route.method.as_bytes(), target, &bytes]);
-    if let Some(key) = &key
-        && let Some(answer) = chat.replays.find(now, key, &asked)?
+    let repetition = (!route.is_query()).then(|| Repetition::of(chat, &caller, &parts, &bytes));
+    let repetition = repetition.transpose()?;
+    if let Some(repetition) = &repetition
+        && let Some(answer) = repetition.first_response()?
     {
         return Ok(answer);
     }
+    let key = repetition.as_ref().and_then(|repetition| repetition.key);
     let review = review_options::take(&mut fields, query, caller.is_backend())?;
     add_query(route, query, &mut fields)?;
     fields.extend(path.into_iter().map(|(name, value)| (name, Value::String(value))));
@@ -193,8 +190,8 @@ async fn serve(
     if route.path == "/v1/profiles" && LowerRole::is_of(&parts) {
         return public_profiles(&answer);
     }
-    if let Some(key) = key {
-        chat.replays.keep(now, key, asked, answer.clone());
+    if let Some(repetition) = repetition {
+        repetition.keep(answer.clone());
     }
     Ok(answer)
 }

@@ -26,7 +26,8 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::{
-    decision::{Decision, respond_decided},
+    Decision,
+    decision::respond_decided,
     handle::{backend, caller},
     message::read,
 };

@@ -16,9 +16,9 @@ mod groups;
 mod handle;
 mod import;
 mod live_chat;
-pub mod message;
 mod passwords;
 mod people;
+mod repetition;
 mod reports;
 mod review_options;
 pub mod routes;
@@ -28,10 +28,10 @@ mod sessions;
 mod settings;
 
 use axum::Router;
-use platform_http::rest::Operation;
+use platform_http::rest::{Decision, Operation};
+pub use platform_protojson::message;
 
 pub use self::{
-    decision::Decision,
     handle::ChatCaller,
     service::endpoints,
     service_request::{ChatRestRequest, OpenRestRequest},

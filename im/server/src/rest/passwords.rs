@@ -4,6 +4,7 @@ use std::{net::IpAddr, time::Duration};
 
 use im_core::token::User;
 use platform_http::Error;
+use platform_password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -17,7 +18,7 @@ use proto::{
 use state_machine::sms::phones;
 
 use super::sessions::{PasswordUse, check_password};
-use crate::{Chat, PasswordHash};
+use crate::Chat;
 
 /// How long a login stands in for the old password of an account that has none. A token that is
 /// stolen later does not get the account for good.

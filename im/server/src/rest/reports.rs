@@ -27,7 +27,7 @@ use state_machine::{
 
 use super::{
     ChatRestRequest, Decision,
-    service::{acting_user, for_user, read},
+    service::{acting_user, for_user, keyed, read},
 };
 use crate::Chat;
 
@@ -63,8 +63,8 @@ const REVIEW: Operation = Operation::new(
 );
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    let endpoints = Endpoints::default().route(REPORT, report).route(LIST, list);
-    endpoints.route(GET, get).route(REVIEW, review)
+    let endpoints = Endpoints::default().route(keyed(&REPORT), report).route(LIST, list);
+    endpoints.route(GET, get).route(keyed(&REVIEW), review)
 }
 
 async fn report(
@@ -74,11 +74,23 @@ async fn report(
     let spec: pb::MessageReportSpec = request.body()?;
     let command = read_complaint(acting_user(&request.caller)?, spec)?;
 
-    let submitted = chat.shared.submit::<Reports>(&command).await;
+    let submitted = submit(&chat, &request, command).await;
     if matches!(&submitted, Err(Error::Refused(error)) if error.code == ErrorCode::TooMany) {
         metrics::counter!("stoa_im_reports_refused_total").increment(1);
     }
-    submitted.map(|()| Json(pb::Done {}))
+    submitted
+}
+
+async fn submit(
+    chat: &Chat,
+    request: &ChatRestRequest,
+    command: Command,
+) -> Result<Json<pb::Done>, Error> {
+    let repetition = request.repetition(chat)?;
+    let command = repetition.command(Command::Once, command);
+    let change =
+        async { chat.shared.submit::<Reports>(&command).await.map(|()| Json(pb::Done {})) };
+    repetition.respond(change).await
 }
 
 fn read_complaint(reporter: UserId, spec: pb::MessageReportSpec) -> Result<Command, Error> {
@@ -173,8 +185,8 @@ async fn review(
             ("removeMessages", name.to_owned()),
         ),
     };
-    chat.shared.submit::<Reports>(&command).await?;
-    Ok((Extension(Decision(vec![decision])), Json(pb::Done {})))
+    let done = submit(&chat, &request, command).await?;
+    Ok((Extension(Decision(vec![decision])), done))
 }
 
 fn parse_id(field: &str, text: &str) -> Result<u64, Error> {

@@ -38,6 +38,11 @@ pub(super) const fn for_user(
     Operation { query: &["as"], ..Operation::new(route, request, answer, summary) }
 }
 
+/// An operation that takes an `Idempotency-Key`.
+pub(super) const fn keyed(operation: &Operation) -> Operation {
+    Operation { keyed: true, ..*operation }
+}
+
 pub(super) fn acting_user(caller: &ChatCaller) -> Result<UserId, Error> {
     let missing = Error::Malformed("a back end must name the acting user with the parameter as");
     caller.user.clone().ok_or(missing)

@@ -9,12 +9,15 @@ use axum::{
 use im_core::wire::{normalise, pb};
 use platform_http::{
     Error, client_address,
-    rest::{idempotency_key, object, query_of},
+    rest::{encode, idempotency_key, object, query_of},
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use super::handle::{ChatCaller, caller};
+use super::{
+    handle::{ChatCaller, caller},
+    repetition::Repetition,
+};
 use crate::{
     Chat,
     rest::message::{parse, parse_over},
@@ -110,6 +113,10 @@ impl ChatRestRequest {
     /// The key is empty or too long.
     pub fn idempotency_key(&self) -> Result<Option<[u8; 32]>, Error> {
         idempotency_key(&self.caller.name(), &self.parts.headers)
+    }
+
+    pub(super) fn repetition<'a>(&self, chat: &'a Chat) -> Result<Repetition<'a>, Error> {
+        Repetition::of(chat, &self.caller, &self.parts, &encode(&self.fields)?)
     }
 }
 

@@ -1,11 +1,18 @@
 //! Holds a room's token against the standings of its bearer and of what it was derived from.
 
 use platform_auth::{
-    AuthError, Claims, JOB_CLAIM, LEEWAY_S, SESSION_CLAIM,
+    AuthError, Claims, JOB_CLAIM, LEEWAY_S, SESSION_CLAIM, Token,
     invite_link::Role,
     lineage::{Lineage, SOURCES_MAX},
 };
-use proto::{egress::Egress, error::ErrorCode, grant::Permission, id::EgressId, level::Level};
+use proto::{
+    egress::Egress,
+    error::ErrorCode,
+    grant::Permission,
+    id::{EgressId, RoomName},
+    level::Level,
+    room::{Participant, command::TokenDates},
+};
 use state_machine::{
     State,
     agents::JobKey,
@@ -64,6 +71,29 @@ impl Authenticator {
         Ok(lineage)
     }
 
+    /// What replaces the token of somebody who has been `moved` into a room, if an earlier removal
+    /// from there would end it. A move does not overrule a host who keeps them out.
+    #[must_use]
+    pub fn readmit(&self, token: &Token, room: &RoomName, moved: &Participant) -> Option<Token> {
+        let state = self.log.state();
+        let Participant { identity, sid, joined_at, .. } = moved;
+        // If they are gone, the removal may have come after the move.
+        let is_there = state.rooms.participant(room, identity).is_some_and(|who| who.sid == *sid);
+        if !is_there || state.is_kept_out(room, identity) || self.log.level() < Level::RELEASE_0_4 {
+            return None;
+        }
+
+        let removed = state.standing(room, identity).and_then(|own| own.ended_at);
+        let has_ended = token.lineage().is_some_and(|lineage| removed > Some(lineage.seen));
+        let expires_at_s = token.exp.unwrap_or_default();
+        let dates = TokenDates { issued_at_s: token.issued_at_s(), expires_at_s };
+        let is_revoked = state.revoked_tokens(room, identity).contains(&dates);
+
+        // No later than the join, so that the next removal revokes it. Log time can be ahead.
+        let moved_at_s = self.clock.now().min(*joined_at).as_secs();
+        (has_ended || is_revoked).then(|| token.readmitted(moved_at_s, removed))
+    }
+
     pub(super) fn check_standing(&self, state: &State, claims: &Claims) -> Result<(), Error> {
         let (Some(room), Some(identity)) = (&claims.grant.room, &claims.identity) else {
             return Ok(());
@@ -86,6 +116,7 @@ impl Authenticator {
         let lineage = claims.token.lineage();
         let derivation = lineage.as_ref().map(|lineage| Derivation {
             seen: lineage.seen,
+            overruled: lineage.overruled,
             sources: &lineage.sources,
             has_offer_lapsed: has_standings
                 && (lineage.link_exp.is_some_and(has_passed)

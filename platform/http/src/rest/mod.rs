@@ -6,6 +6,7 @@
 
 mod body;
 mod body_copy;
+mod decision;
 mod endpoints;
 mod query;
 mod request;
@@ -13,6 +14,7 @@ mod response;
 
 pub use self::{
     body_copy::BodyCopy,
+    decision::Decision,
     endpoints::{Endpoints, Operation, Schemas, UploadPath, method_filter},
     query::{pairs, query_of},
     request::{

@@ -184,7 +184,7 @@ fn camel(name: &str) -> String {
 }
 
 /// A whole number, however it is written.
-pub(crate) fn whole(value: &Value) -> Option<i128> {
+pub fn whole(value: &Value) -> Option<i128> {
     match value {
         Value::String(text) => text.parse().ok(),
         Value::Number(number) if number.is_f64() => {

@@ -1,13 +1,14 @@
 //! Request bodies as messages of the schema.
 
 use axum::{extract::Request, http::request::Parts};
-use im_core::wire::{
-    normalise::{self, Transport},
-    pb,
-};
 use platform_http::{Error, rest::object};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+
+use crate::{
+    normalise::{self, Transport},
+    pb,
+};
 
 /// The body of an unauthenticated request, as a message of the schema: `name`.
 ///
@@ -22,7 +23,10 @@ pub async fn message<T: DeserializeOwned>(
 }
 
 /// A message of the schema, from a body that must not be missing.
-pub(super) fn read<T: DeserializeOwned>(
+///
+/// # Errors
+/// The body is missing, or not that message.
+pub fn read<T: DeserializeOwned>(
     name: &str,
     fields: Map<String, Value>,
     bytes: &[u8],

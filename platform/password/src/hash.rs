@@ -95,7 +95,7 @@ impl PasswordHash {
     }
 
     /// Whether it has another scheme or other costs than our own hashes.
-    pub(crate) fn is_imported(&self) -> bool {
+    pub fn is_imported(&self) -> bool {
         let Scheme::Argon2(hash) = &self.0 else { return true };
         let costs = |params: &Params| (params.m_cost(), params.t_cost(), params.p_cost());
         let has_own_costs =
@@ -104,7 +104,7 @@ impl PasswordHash {
     }
 
     /// Whether a match proves that this is the whole password, and not only its beginning.
-    pub(crate) const fn covers(&self, password: &str) -> bool {
+    pub const fn covers(&self, password: &str) -> bool {
         !matches!(self.0, Scheme::Bcrypt(_)) || password.len() < BCRYPT_PASSWORD_BYTES_MAX
     }
 

@@ -12,18 +12,18 @@ use parking_lot::Mutex;
 use platform_http::Error;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::PasswordHash;
+use crate::PasswordHash;
 
 /// Hashes that may wait for a thread; each takes 19 MiB and some 20 ms when it runs.
-pub(crate) const WAITING_MAX: usize = 64;
+const WAITING_MAX: usize = 64;
 /// Hashes of one network in that queue. Its other requests wait outside, and leave room for others.
 const NETWORK_WAITING_MAX: usize = WAITING_MAX / 4;
 /// Networks whose requests have ended are forgotten whenever this many more are known.
 const NETWORKS_PER_SWEEP: usize = 1_024;
 /// Shortest password, in bytes.
-pub(crate) const BYTES_MIN: usize = 8;
+const BYTES_MIN: usize = 8;
 /// Longest password, in bytes: longer ones only cost time.
-pub(crate) const BYTES_MAX: usize = 256;
+const BYTES_MAX: usize = 256;
 
 /// A hash of no password, so that an unknown account takes as long as a known one.
 const DUMMY_HASH: &str = "$argon2id$v=19$m=19456,t=2,p=1$c3RvYS1ub2JvZHktMDA$mQ8v1C1m6W2mZ1YyN4nJZ7p0Q3k5b0w2G1k1sT8mX1E";
@@ -87,7 +87,7 @@ impl Hasher {
     ///
     /// # Errors
     /// [`Error::Overloaded`] when too many wait.
-    pub(crate) async fn rehash(&self, password: &str, salt: [u8; 16]) -> Result<String, Error> {
+    pub async fn rehash(&self, password: &str, salt: [u8; 16]) -> Result<String, Error> {
         let password = composed(password);
         self.own
             .run(move || {
