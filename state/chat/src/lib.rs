@@ -74,7 +74,9 @@
 //! # Rows
 //! Every key begins with `space::IM`, a table and its owner: an account or a conversation. `key`
 //! lists them. A send reads the account, two buckets of keys, the head and the member (in private
-//! also the other's account and block), and writes message, head, member and key.
+//! also the other's account and block), and writes message, head, member and key. If it
+//! crosses a message that its sender has not seen, it also writes a row of `own_unread`, and the
+//! four of an entry in the sender's change log.
 //!
 //! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
 //! `group` and its modules; `message` sending; `import` and `message_import` history;
@@ -154,6 +156,7 @@ pub use crate::{
             source::{ConversationExtent, MessageWrite},
         },
     },
+    request_key::KeyedRequest,
     thread_cursor::ThreadCursor,
     traces::{
         Trace, TraceKind, TracePage, check_may_remove_traces, find_traces, remove_traces, retire_id,

@@ -1,6 +1,7 @@
 //! The keys of a user's latest requests, with what came of each. Sends have keys of their own, in
 //! `idempotency`, which are cheaper and not limited in number.
 
+use alloc::vec::Vec;
 use core::time::Duration;
 
 use proto::{
@@ -9,11 +10,14 @@ use proto::{
         command::RequestKey,
         limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
     },
-    store::View,
+    level::Level,
+    store::{Batch, View},
+    time::LogTime,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
+    actor,
     expiry::{self, ExpiryTask},
     key,
     tx::{self, Tx},
@@ -32,6 +36,56 @@ pub(crate) enum Outcome {
     Replied { digest: [u8; 8], reply: Reply },
     /// The scheduled message with this key was sent.
     ScheduledSent,
+    /// The request with this digest succeeded as a command of another domain, with this output.
+    Applied { digest: [u8; 8], output: Vec<u8> },
+}
+
+/// A user's request that another domain applies, such as a call or a report. Its key is one of the
+/// user's keys, and so has their limit and lifetime, and goes with the account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyedRequest {
+    /// In whose name it is made.
+    pub user: UserId,
+    /// Its key.
+    pub request: RequestKey,
+}
+
+impl KeyedRequest {
+    /// The output that it had before, if this is a repetition.
+    ///
+    /// # Errors
+    /// The key was used for another request.
+    pub fn first_output<T: DeserializeOwned>(&self, view: &dyn View) -> Result<Option<T>, Reject> {
+        match tx::read(view, &key::request_key(&self.user, self.request.key)) {
+            Some(Outcome::Applied { digest, output }) if digest == self.request.digest => {
+                postcard::from_bytes(&output).map(Some).map_err(|_| Reject::KeyUsed)
+            }
+            Some(_) => Err(Reject::KeyUsed),
+            None => Ok(None),
+        }
+    }
+
+    /// Remembers that it succeeded, unless the account is gone. `output` must hold nobody's words,
+    /// since only this user's erasure removes it.
+    pub fn remember<T: Serialize>(
+        &self,
+        view: &dyn View,
+        at: LogTime,
+        output: &T,
+        batch: &mut Batch,
+    ) -> Vec<Event> {
+        let mut tx = Tx::new(view, batch, at, Level::RELEASE_0_4);
+        if actor::existing(&tx, &self.user).is_ok()
+            && let Ok(output) = postcard::to_extend(output, Vec::new())
+        {
+            let outcome = Outcome::Applied { digest: self.request.digest, output };
+            remember(&mut tx, &self.user, self.request.key, &outcome);
+        }
+
+        let (written, events) = tx.finish();
+        batch.merge(written);
+        events
+    }
 }
 
 /// The numbers of a user's keys, in the order of their use.
@@ -49,7 +103,7 @@ pub(crate) fn first_reply(
 ) -> Result<Option<Reply>, Reject> {
     match tx::read(view, &key::request_key(user, request.key)) {
         Some(Outcome::Replied { digest, reply }) if digest == request.digest => Ok(Some(reply)),
-        Some(Outcome::Replied { .. }) => Err(Reject::KeyUsed),
+        Some(Outcome::Replied { .. } | Outcome::Applied { .. }) => Err(Reject::KeyUsed),
         // A `cmid` may have been the key of the request that scheduled it, which is judged anew.
         Some(Outcome::ScheduledSent) | None => Ok(None),
     }

@@ -4,6 +4,7 @@ use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
+    error::NodeError,
     im::{
         Action, Actor, Answer, Command, Event, LiveChatId, Query, QueryKind, Reject, Reply, UserId,
         limit::EXPIRE_ROWS_MAX,
@@ -13,6 +14,8 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use serde::{Serialize, de::DeserializeOwned};
+use state_chat::KeyedRequest;
 
 use crate::{
     DOMAINS, Domain, Tick, Transaction,
@@ -102,6 +105,22 @@ impl Domain for Chat {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         if is_housekeeping_due(tick.rows, tick.now) { vec![housekeeping()] } else { Vec::new() }
     }
+}
+
+/// Runs `apply` unless a request has succeeded before, and returns the output of the first time.
+pub(crate) fn apply_once<T: Serialize + DeserializeOwned>(
+    tx: &mut Transaction<'_>,
+    request: &KeyedRequest,
+    apply: impl FnOnce(&mut Transaction<'_>) -> Result<T, NodeError>,
+) -> Result<T, NodeError> {
+    if let Some(output) = request.first_output(tx)? {
+        return Ok(output);
+    }
+
+    let output = apply(tx)?;
+    let events = request.remember(tx.rows, tx.at, &output, tx.batch);
+    tx.emit::<Chat>(events);
+    Ok(output)
 }
 
 /// Has the domains follow changes that no chat command has made, as if housekeeping had.

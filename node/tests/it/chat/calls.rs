@@ -93,3 +93,34 @@ fn an_operator_turns_calls_off() {
         assert_eq!(refusal(teacher.post(PRIVATE_CALL, json!({}))).await, "UnsupportedRequest");
     });
 }
+
+#[test]
+fn a_call_that_is_repeated_with_its_key_does_not_ring_again_on_any_node() {
+    simulate(async |world| {
+        let [first, second, _] = world.cluster(json!({})).await;
+        let [teacher, pupil, ..] = school(&first).await;
+        let call = |node| {
+            teacher.at(node).post(PRIVATE_CALL, json!({})).header("idempotency-key", "calling")
+        };
+        let decline =
+            |node| pupil.at(node).delete(PRIVATE_CALL).header("idempotency-key", "declining");
+
+        let started = call(&first).ok().await;
+        let declined = decline(&first).ok().await;
+        assert_eq!(call(&first).ok().await, started);
+        assert_eq!(refusal(call(&second)).await, "NotFound");
+
+        let next = teacher.post(PRIVATE_CALL, json!({})).ok().await;
+        assert_eq!(next["call"]["seq"], "2");
+        assert_eq!(refusal(call(&second)).await, "NotFound");
+        assert_eq!(decline(&second).ok().await, declined);
+
+        let answer = |node| {
+            let path = format!("{PRIVATE_CALL}/answer");
+            let answer = pupil.at(node).post(&path, json!({ "device": "phone" }));
+            answer.header("idempotency-key", "answering")
+        };
+        assert_eq!(answer(&first).ok().await["room"], next["room"]);
+        assert_eq!(answer(&second).ok().await["room"], next["room"]);
+    });
+}

@@ -3,8 +3,8 @@
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
-use super::support::{ADA_AND_BOB, number, online, rows, send, send_with};
-use crate::harness::{ChatSocket, SECOND, new_cmid, now_ms, pass, simulate, text};
+use super::support::{ADA_AND_BOB, number, online, refusal, rows, school, send, send_with};
+use crate::harness::{ChatSocket, Request, SECOND, new_cmid, now_ms, pass, simulate, text};
 
 async fn unread(device: &ChatSocket) -> u64 {
     number(&device.ok(json!({ "unreadGet": {} })).await["messages"])
@@ -53,6 +53,43 @@ fn a_request_with_a_key_takes_effect_once_on_any_node() {
             let leave = node.user("ada").post("/v1/groups/poll/leave", json!({}));
             leave.header("idempotency-key", "leaving").ok().await;
         }
+    });
+}
+
+#[test]
+fn a_link_a_report_and_a_removal_with_a_key_take_effect_once_on_any_node() {
+    simulate(async |world| {
+        let [first, second, third] = world.cluster(json!({})).await;
+        let [teacher, ..] = school(&first).await;
+        let keyed = |request: Request, key| request.header("idempotency-key", key);
+        let spam = json!({ "user": "pupil", "reason": "REPORT_REASON_SPAM" });
+        let change_all = async |node| {
+            let teacher = teacher.at(node);
+            let link = teacher.post("/v1/groups/class/link", json!({}));
+            let report = teacher.post("/v1/reports", spam.clone());
+            let removal = teacher.delete("/v1/groups/class/members/pupil/messages");
+            [
+                keyed(link, "link").ok().await,
+                keyed(report, "report").ok().await,
+                keyed(removal, "removal").ok().await,
+            ]
+        };
+
+        let responses = change_all(&first).await;
+        // A back end's own requests are remembered by the node alone.
+        for _ in 0..2 {
+            let dismissal = json!({ "deleteMessage": false });
+            keyed(first.backend().post("/v1/reports/1/review", dismissal), "review").ok().await;
+        }
+        pass(SECOND).await;
+
+        // The removal's response has the time up to which it removes.
+        assert_eq!(change_all(&first).await, responses);
+        assert_eq!(change_all(&second).await, responses);
+        assert!(rows(&first.backend().get("/v1/reports").ok().await["reports"]).is_empty());
+
+        let other = teacher.at(&third).delete("/v1/groups/class/link");
+        assert_eq!(refusal(keyed(other, "link")).await, "KeyUsed");
     });
 }
 

@@ -6,17 +6,21 @@ pub mod links;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use alloc::vec::Vec;
+use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
-    error::NodeError,
+    error::{ErrorCode, NodeError},
     im::{UserId, id::SessionId},
     level::Level,
     room,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::KeyedRequest;
 
-use crate::{Domain, Tick, Transaction, chat::ChatChange};
+use crate::{
+    Domain, Tick, Transaction,
+    chat::{ChatChange, apply_once},
+};
 
 /// A change of a call or a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +38,8 @@ pub enum Command {
         /// The login; `None` with a token of the back end.
         login: Option<SessionId>,
     },
+    /// Another command, unless this request has succeeded before.
+    Once(KeyedRequest, Box<Self>),
 }
 
 /// The domain of calls and links.
@@ -50,7 +56,7 @@ impl Domain for ChatInvitations {
     fn level(command: &Command) -> Level {
         match command {
             Command::Call(_) | Command::Link(_) => Level::STORE,
-            Command::CallByLogin { .. } => Level::RELEASE_0_4,
+            Command::CallByLogin { .. } | Command::Once(..) => Level::RELEASE_0_4,
         }
     }
 
@@ -63,6 +69,7 @@ impl Domain for ChatInvitations {
                 callers::note_login(tx, &call.conversation, &user, login);
                 Ok(Some(call))
             }
+            Command::Once(request, command) => apply_keyed(tx, &request, *command),
         }
     }
 
@@ -80,4 +87,32 @@ impl Domain for ChatInvitations {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         calls::due(tick).map(Command::Call).collect()
     }
+}
+
+fn apply_keyed(
+    tx: &mut Transaction<'_>,
+    request: &KeyedRequest,
+    command: Command,
+) -> Result<Option<calls::Call>, NodeError> {
+    // Who enters a call gets a token for its room. So a repetition joins that same call again, with
+    // the rights and the login that the user has now.
+    if let Command::CallByLogin { user, login, .. } = &command
+        && let Some(Some(first)) = request.first_output::<Option<calls::Call>>(tx)?
+    {
+        let present = calls::of_conversation(tx, &first.conversation);
+        if present.is_none_or(|call| call.room != first.room) {
+            return Err(NodeError::new(ErrorCode::NotFound, "the call has ended"));
+        }
+
+        let action = calls::Action::Join(user.clone());
+        let command = calls::Command { conversation: first.conversation, action };
+        let join = Command::CallByLogin { command, user: user.clone(), login: *login };
+        return ChatInvitations::apply(tx, join);
+    }
+
+    apply_once(tx, request, |tx| {
+        // The names of other people's devices are not kept under this user's key.
+        let call = ChatInvitations::apply(tx, command)?;
+        Ok(call.map(|call| calls::Call { answers: BTreeMap::new(), ..call }))
+    })
 }

@@ -32,7 +32,7 @@ pub use self::{
     rows::{of_user, page, removals, row_prefix},
 };
 pub use crate::table::VISITED_ROWS_MAX as ROWS_MAX;
-use crate::{Domain, Transaction};
+use crate::{Domain, Transaction, chat::apply_once};
 
 /// The domain of erasures and removals.
 pub struct Erasures;
@@ -65,6 +65,9 @@ impl Domain for Erasures {
             }
             Command::Purged { node, up_to } => purges::record(tx, node, up_to),
             Command::Settle { members } => purges::settle(tx, &members),
+            Command::Once(request, command) => {
+                return apply_once(tx, &request, |tx| Self::apply(tx, *command));
+            }
         }
         Ok(Output::Done)
     }

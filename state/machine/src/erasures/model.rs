@@ -1,6 +1,6 @@
 //! Erasures, removals and their commands. All encodings are stored.
 
-use alloc::{collections::BTreeSet, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
 
 use proto::{
     id::NodeId,
@@ -8,7 +8,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_chat::Trace;
+use state_chat::{KeyedRequest, Trace};
 
 use super::Round;
 use crate::jobs::JobKind;
@@ -125,10 +125,12 @@ pub enum Command {
         /// The voters and learners.
         members: BTreeSet<NodeId>,
     },
+    /// Another command, unless this request has succeeded before.
+    Once(KeyedRequest, Box<Self>),
 }
 
 /// The answer to a [`Command`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Output {
     /// It is so.
     Done,

@@ -102,6 +102,7 @@ impl Growth for chat_invitations::Command {
         match self {
             Self::Link(link) => link.code.is_some(),
             Self::Call(_) | Self::CallByLogin { .. } => false,
+            Self::Once(_, command) => command.adds_data(),
         }
     }
 }
@@ -207,6 +208,7 @@ impl Growth for reports::Command {
         match self {
             Self::Report(_) | Self::ReportUser(_) => true,
             Self::Review { .. } | Self::RemoveMessages { .. } | Self::Expire => false,
+            Self::Once(_, command) => command.adds_data(),
         }
     }
 }

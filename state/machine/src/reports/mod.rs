@@ -32,7 +32,7 @@ pub use self::{
 use crate::{
     Domain, Tick, Transaction,
     callbacks::{self, Kind},
-    chat::Chat,
+    chat::{Chat, apply_once},
     erasures::{self, Erasures},
     files::evidence,
 };
@@ -66,7 +66,9 @@ impl Domain for Reports {
     fn level(command: &Command) -> Level {
         match command {
             Command::Report(_) | Command::Review { .. } | Command::Expire => Level::STORE,
-            Command::ReportUser(_) | Command::RemoveMessages { .. } => Level::RELEASE_0_4,
+            Command::ReportUser(_) | Command::RemoveMessages { .. } | Command::Once(..) => {
+                Level::RELEASE_0_4
+            }
         }
     }
 
@@ -81,6 +83,9 @@ impl Domain for Reports {
                 existing(tx, id).and_then(|report| delete_message(tx, &report, "message_deleted"))
             }
             Command::RemoveMessages { id, scope } => remove_messages(tx, id, scope),
+            Command::Once(request, command) => {
+                apply_once(tx, &request, |tx| Self::apply(tx, *command))
+            }
             Command::Expire => {
                 for report in page(tx, 0, EXPIRED_MAX) {
                     if report.reported_at + KEPT_FOR <= tx.at {

@@ -7,6 +7,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::KeyedRequest;
 
 use crate::files::FileId;
 
@@ -131,6 +132,8 @@ pub enum Command {
         /// Where.
         scope: Scope,
     },
+    /// Another command, unless this request has succeeded before.
+    Once(KeyedRequest, Box<Self>),
 }
 
 impl Report {
