@@ -21,4 +21,4 @@ pub use self::{
 /// Names the rules, for whoever stores folded text: what has another version must be folded again.
 /// Raise the first number with every change of them, and when `icu_properties` learns a new version
 /// of Unicode. The second is the version of the standard library's cases.
-pub const VERSION: (u8, u8) = (2, char::UNICODE_VERSION.0);
+pub const VERSION: (u8, u8) = (3, char::UNICODE_VERSION.0);

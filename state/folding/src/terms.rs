@@ -7,7 +7,8 @@ use crate::{folded, without_marks};
 /// Further terms of a query are not looked for. So many find a pasted paragraph too.
 pub const TERMS_MAX: usize = 64;
 
-/// A text as terms are looked for in it: folded, and with one space between its words.
+/// A text as terms are looked for in it: folded, and with one space between its words. Flags in
+/// a row are parted too, so that no term matches the end of one and the beginning of the next.
 #[must_use]
 pub fn searchable(text: &str) -> String {
     let folded = folded(text);
@@ -19,9 +20,23 @@ pub fn searchable(text: &str) -> String {
         if !line.is_empty() {
             line.push(' ');
         }
-        line.push_str(word);
+        push_word(&mut line, word);
     }
     line
+}
+
+/// Adds a word, with a space between two flags. A flag is a pair of regional indicators.
+fn push_word(line: &mut String, word: &str) {
+    let mut indicators = 0_usize;
+    for letter in word.chars() {
+        let is_indicator = matches!(letter, '\u{1f1e6}'..='\u{1f1ff}');
+        if is_indicator && indicators == 2 {
+            line.push(' ');
+            indicators = 0;
+        }
+        indicators = if is_indicator { indicators + 1 } else { 0 };
+        line.push(letter);
+    }
 }
 
 /// What a query asks for, folded: each phrase between quotation marks, and each other word.

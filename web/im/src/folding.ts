@@ -33,6 +33,8 @@ const PLAIN_LETTERS: Record<string, string> = {
   "\u0629": "\u0647",
   "\u06d5": "\u0647",
 };
+/** A flag that another one follows. */
+const FLAG_IN_A_ROW = /\p{Regional_Indicator}{2}(?=\p{Regional_Indicator})/gu;
 const NOT_ASCII = /\P{ASCII}/gu;
 
 /** What a query asks for, folded: each phrase between quotation marks, and each other word. */
@@ -53,10 +55,11 @@ export function hasTerms(text: string, terms: string[]): boolean {
   return terms.length > 0 && terms.every((term) => folded.includes(term) || plain.includes(term));
 }
 
-/** A text as terms are looked for in it: folded, and with one space between its words. */
+/** A text as terms are looked for in it: folded, and with one space between its words and flags. */
 export function searchable(text: string): string {
   return text
     .replace(NORMALISED, fold)
+    .replace(FLAG_IN_A_ROW, "$& ")
     .replaceAll("\0", " ")
     .replace(/\p{White_Space}+/gu, " ")
     .trim();
