@@ -49,9 +49,8 @@ fn act_on_known(
     }
 
     match (action, guard.seen, guard.as_of) {
-        (Action::Send(send), Some(seen), as_of) => {
-            let seen = last_seen(tx, &send.conversation, seen, as_of);
-            crate::act(tx, actor, action, Timing::Seen(seen))
+        (Action::Send(_), Some(seen), as_of) => {
+            crate::act(tx, actor, action, Timing::Seen { seen, as_of })
         }
         (Action::Conversation { conversation, action }, _, Some(as_of)) => {
             let mut action = action.clone();
@@ -103,21 +102,24 @@ fn newest_named(action: &Action) -> Option<(&ConversationId, Sequence)> {
     }
 }
 
-/// The last message that a sender had seen.
-fn last_seen(
+/// The last message that a sender had seen, whose cursor is at `read`.
+pub(crate) fn last_seen(
     tx: &Tx<'_>,
     conversation: &ConversationId,
+    head: &Head,
+    read: Sequence,
     seen: Seen,
     as_of: Option<LogTime>,
 ) -> Sequence {
-    let Some(head) = tx.read(&key::head(conversation)) else { return Sequence(0) };
-    match (seen, as_of) {
-        (Seen::UpTo(seq), Some(as_of)) => last_stored_by(tx, conversation, &head, seq, as_of),
+    let last = match (seen, as_of) {
+        (Seen::UpTo(seq), _) if seq <= read => read,
+        (Seen::UpTo(seq), Some(as_of)) => last_stored_by(tx, conversation, head, seq, as_of),
         // It is of a history that a restore has undone.
         (Seen::UpTo(seq), None) if seq > head.head => Sequence(0),
         (Seen::UpTo(seq), None) => seq,
-        (Seen::Until(time), _) => last_stored_by(tx, conversation, &head, head.head, time),
-    }
+        (Seen::Until(time), _) => last_stored_by(tx, conversation, head, head.head, time),
+    };
+    last.max(read)
 }
 
 /// The last message up to `seq` that was stored by a time.

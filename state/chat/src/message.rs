@@ -7,7 +7,7 @@ use proto::{
         Account, Body, ClientKey, Content, ConversationId, Event, GroupId, GroupKind, Head, Member,
         Message, MessageOptions, Reject, Reply, Role, Sequence, UserConversation, UserId,
         account::{AccountState, Allowed},
-        command::Send,
+        command::{Seen, Send},
         conversation::Entity,
         id::Pair,
         limit::CONVERSATIONS_MAX,
@@ -24,6 +24,7 @@ use crate::{
     check, content,
     conversation::counted_at,
     expiry::{self, ExpiryTask},
+    guard::last_seen,
     idempotency::{self, CompletedRequest},
     key,
     mute::{is_banned, muted_until},
@@ -40,8 +41,8 @@ const PASSED_MAX: u64 = 16;
 pub(crate) enum Timing {
     /// The sender is there, so sending counts as reading.
     Now,
-    /// The sender had seen the messages up to this one.
-    Seen(Sequence),
+    /// The sender had seen these messages, of those that were stored by `as_of`.
+    Seen { seen: Seen, as_of: Option<LogTime> },
     /// The sender has not seen what came meanwhile.
     Scheduled,
 }
@@ -86,8 +87,8 @@ pub(crate) fn send(
         options: send.options.clone(),
     };
     let read = match (&thread, &member) {
-        (Some(thread), _) => thread.cursor_after_reply(tx, user, seq, timing),
-        (None, Some(member)) => cursor_after_send(tx, conversation, (user, member), seq, timing),
+        (Some(thread), _) => thread.cursor_after_reply(tx, &head, user, timing),
+        (None, Some(member)) => cursor_after_send(tx, conversation, &head, (user, member), timing),
         (None, None) => seq,
     };
     let sender_read = (read < seq).then_some(read);
@@ -121,18 +122,19 @@ fn exempt_from_own_unread(tx: &mut Tx<'_>, head: &Head, sender: &UserId, send: &
     }
 }
 
-/// Where a member's read cursor is after sending the message `seq`.
+/// Where a member's read cursor is after sending the message that follows the head.
 fn cursor_after_send(
     tx: &Tx<'_>,
     conversation: &ConversationId,
+    head: &Head,
     (sender, member): (&UserId, &Member),
-    seq: Sequence,
     timing: Timing,
 ) -> Sequence {
+    let seq = head.head.next();
     let read = match timing {
         Timing::Now => return seq,
         Timing::Scheduled => return member.read,
-        Timing::Seen(seen) => member.read.max(seen),
+        Timing::Seen { seen, as_of } => last_seen(tx, conversation, head, member.read, seen, as_of),
     };
 
     let is_news = |between| {

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     expiry::{self, ExpiryTask},
+    guard::last_seen,
     key::{self, Rest, table},
     message::Timing,
     message_edit, thread_cursor,
@@ -114,19 +115,22 @@ impl<'a> OpenThread<'a> {
         }
     }
 
-    /// Where the sender's cursor is after the reply `seq`.
+    /// Where the sender's cursor is after the reply that follows the head.
     pub(crate) fn cursor_after_reply(
         &self,
         tx: &Tx<'_>,
+        head: &Head,
         sender: &UserId,
-        seq: Sequence,
         timing: Timing,
     ) -> Sequence {
+        let seq = head.head.next();
         let before = || thread_cursor::read_up_to(tx, sender, self.conversation, self.root);
         let read = match timing {
             Timing::Now => return seq,
             Timing::Scheduled => return before(),
-            Timing::Seen(seen) => before().max(seen),
+            Timing::Seen { seen, as_of } => {
+                last_seen(tx, self.conversation, head, before(), seen, as_of)
+            }
         };
         if self.last_reply().is_some_and(|last| last > read) { read } else { seq }
     }

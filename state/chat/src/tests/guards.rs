@@ -1,11 +1,12 @@
 //! Tests of requests that come twice or late.
 
-use alloc::boxed::Box;
+use alloc::{boxed::Box, vec::Vec};
+use core::cell::Cell;
 
 use proto::{
     im::{
-        Action, Answer, ClientKey, ConversationId, Event, GroupKind, MessageOptions, QueryKind,
-        Reject, Reply, Sequence,
+        Action, Answer, ClientKey, Command, ConversationId, Event, GroupKind, MessageOptions,
+        QueryKind, Reject, Reply, Sequence,
         command::{
             AccountAction, ConversationAction, GroupAction, Guard, MessageAction, RequestKey, Seen,
             Send,
@@ -13,6 +14,7 @@ use proto::{
         limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
         message::RemovalReason,
     },
+    store::{Batch, Direction, Memory, ScanControl, View},
     time::LogTime,
 };
 
@@ -76,6 +78,55 @@ fn key_rows(world: &World) -> usize {
 
 fn clear() -> Action {
     Action::Conversation { conversation: talk(), action: ConversationAction::Clear }
+}
+
+/// Rows that count how often they are asked.
+struct Counted<'a> {
+    rows: &'a Memory,
+    reads: Cell<usize>,
+}
+
+impl View for Counted<'_> {
+    fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.reads.update(|reads| reads + 1);
+        self.rows.get(key)
+    }
+
+    fn scan(
+        &self,
+        from: &[u8],
+        to: &[u8],
+        direction: Direction,
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> ScanControl,
+    ) {
+        self.reads.update(|reads| reads + 1);
+        self.rows.scan(from, to, direction, visit);
+    }
+}
+
+/// How many rows an action of Ada reads, and how many it writes.
+fn cost(world: &World, action: Action) -> (usize, usize) {
+    let rows = Counted { rows: &world.rows, reads: Cell::new(0) };
+    let mut batch = Batch::new();
+    crate::apply(&rows, world.at, &Command { actor: by("ada"), action }, &mut batch).unwrap();
+    (rows.reads.get(), batch.len())
+}
+
+#[test]
+fn saying_what_was_seen_costs_rows_only_if_the_send_crosses_another_message() {
+    let mut world = bob_wrote(3);
+    world.read("ada", &talk(), 2);
+    let mut late_send = |seen| {
+        let as_of_seen = world.message(&talk(), seen).at;
+        as_of(as_of_seen, send(&mut world, &talk(), None, Seen::UpTo(Sequence(seen))))
+    };
+    let (current, crossing) = (late_send(3), late_send(2));
+
+    let (reads, writes) = cost(&world, current.clone().split_guard().1);
+    assert_eq!(writes, 4);
+    assert_eq!(cost(&world, current), (reads, writes));
+    // The message between, the last own unread one, and two rows of the change log are read.
+    assert_eq!(cost(&world, crossing), (reads + 4, 8));
 }
 
 #[test]
