@@ -81,9 +81,8 @@ impl Outbox {
     pub(crate) fn undoing(&self, request: &Request) -> Vec<Vec<u8>> {
         let (conversation, root) = match request {
             Request::ConversationHide(hide) => (&hide.conversation, None),
-            Request::ThreadFollow(follow) if follow.unfollow => {
-                (&follow.conversation, Some(follow.root))
-            }
+            // Following waits too, or it would overtake the unfollowing that it takes back.
+            Request::ThreadFollow(follow) => (&follow.conversation, Some(follow.root)),
             _ => return Vec::new(),
         };
 

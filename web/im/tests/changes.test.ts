@@ -194,6 +194,17 @@ test("a conversation that was hidden offline stays listed if a restored server h
   assert.deepEqual([client.list().length, server.got("conversationHide")], [1, []]);
 });
 
+test("a hiding names the time of the last message, so that it spares one that crosses it", async () => {
+  const server = serverWith("one");
+  const client = await entered(server);
+  const { at } = client.conversation(CHAT);
+  void client.settings.hide(CHAT);
+  await server.run();
+
+  const hiding = server.heard.find((frame) => "conversationHide" in frame);
+  assert.equal(hiding?.asOf, String(at));
+});
+
 /** The messages and changes that the server has got, in order. */
 function writesOf({ heard }: Server): string[] {
   const names = ["threadFollow", "conversationHide", "conversationSet", "withdraw", "read"];

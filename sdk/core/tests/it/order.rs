@@ -21,9 +21,14 @@ fn hiding_and_unfollowing_wait_for_the_earlier_messages_that_would_undo_them() {
 
     let conversation = CHAT.to_owned();
     let hide = pb::ConversationHide { conversation: conversation.clone(), ..Default::default() };
+    let follow = |unfollow| {
+        let conversation = conversation.clone();
+        Request::ThreadFollow(pb::ThreadFollow { conversation, root: 3, unfollow })
+    };
     let requests = [
         Request::ConversationHide(hide),
-        Request::ThreadFollow(pb::ThreadFollow { conversation, root: 3, unfollow: true }),
+        follow(true),
+        follow(false),
         Request::UnreadGet(pb::UnreadGet {}),
     ];
     for (key, request) in (3..).zip(&requests) {
@@ -34,8 +39,8 @@ fn hiding_and_unfollowing_wait_for_the_earlier_messages_that_would_undo_them() {
     let started = |client: &Harness| {
         requests.each_ref().map(|request| client.requests().any(|own| own == request))
     };
-    assert_eq!(started(&client), [false, false, true]);
-    for (seq, expected) in [(4, [false, true, true]), (5, [true; 3])] {
+    assert_eq!(started(&client), [false, false, false, true]);
+    for (seq, expected) in [(4, [false, true, true, true]), (5, [true; 4])] {
         let sent = pb::Sent { conversation: CHAT.to_owned(), seq, ..Default::default() };
         client.answer(|own| matches!(own, Request::Send(_)), Response::Sent(sent));
         assert_eq!(started(&client), expected);

@@ -368,7 +368,7 @@ export class Changes {
 
   private async send(change: WaitingChange, signal: AbortSignal, deferred: () => void): Promise<void> {
     const { link } = this;
-    const { id: key, conversation, asOf } = change;
+    const { id: key, conversation } = change;
     if (change.kind === "schedule" && this.isOld(change) && change.at < link.serverNow()) throw tooOld();
     if (change.kind === "edit" && change.options !== undefined && link.level < LEVEL_KEYS) {
       throw new RequestError(0, "Unsupported", "This server cannot change the options of a message.");
@@ -380,6 +380,8 @@ export class Changes {
       ? await link.ask<WireConversation>({ conversationGet: { conversation } }, true, signal)
       : undefined;
     const hasNews = change.kind === "unlist" && present !== undefined && (await this.hasNews(change, present, signal));
+    // A hiding must also spare what comes between that response and this request.
+    const asOf = change.kind === "unlist" ? (present?.activeAt ?? present?.at) : change.asOf;
 
     signal.throwIfAborted();
     if (change.isTried !== true) {
