@@ -168,6 +168,14 @@ impl RoomName {
         self.as_str().rsplit_once(BREAKOUT_MARK).map_or(self.as_str(), |(main, _)| main)
     }
 
+    /// Whether it has the very form of [`Self::breakout`], unlike a back end's `hall~breakout-1`.
+    #[must_use]
+    pub fn is_breakout_name(&self) -> bool {
+        let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+        let parts = self.as_str().rsplit_once(BREAKOUT_MARK);
+        parts.is_some_and(|(_, number)| number.len() == 16 && number.bytes().all(is_digit))
+    }
+
     /// Whether both rooms belong to one meeting: a main room with its breakout rooms.
     #[must_use]
     pub fn shares_meeting_with(&self, other: &Self) -> bool {

@@ -322,7 +322,7 @@ impl Token {
         }
         let Some(video) = &mut self.video else { return };
         let source = video.room.replace(room.to_string()).map(RoomName::from);
-        let is_same_meeting = source.is_some_and(|source| source.main_room() == room.main_room());
+        let is_same_meeting = source.is_some_and(|source| meeting_of(&source) == meeting_of(room));
         video.room_admin = video.room_admin.filter(|_| is_same_meeting);
         video.room_record = None;
         video.destination_room = None;
@@ -330,7 +330,7 @@ impl Token {
         // With `roomJoin` and a room, these two apply to that room alone.
         video.room_create = None;
         video.room_list = None;
-        self.note_move(room.main_room() != room.as_str());
+        self.note_move(room.is_breakout_name());
     }
 
     /// This token with the rights and description a participant has now, valid until `exp` (seconds
@@ -409,6 +409,11 @@ impl VideoGrant {
     pub fn flag(&self, name: &str) -> bool {
         self.other.get(name).and_then(Value::as_bool).unwrap_or(false)
     }
+}
+
+/// A room that merely looks like a breakout room is a meeting of its own.
+fn meeting_of(room: &RoomName) -> &str {
+    if room.is_breakout_name() { room.main_room() } else { room.as_str() }
 }
 
 /// An unknown name stays in the set as [`Source::Unknown`], so that it never widens an empty set to

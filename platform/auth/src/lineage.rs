@@ -22,6 +22,9 @@ pub struct Lineage {
     /// The cluster's last ending of anybody's rights when the token was made. Only later ones
     /// count against it, so no two clocks are compared.
     pub seen: LogTime,
+    /// The removal of its bearer that a move into the meeting has overruled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overruled: Option<LogTime>,
     /// The people and links that it came through, the first one first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sources: Vec<Identity>,
@@ -64,6 +67,19 @@ impl Token {
     #[must_use]
     pub fn is_of_breakout_visit(&self) -> bool {
         self.flag(BREAKOUT_CLAIM)
+    }
+
+    /// The token of somebody who is moved at `moved_at_s` into a meeting that has `removed` them.
+    /// It still ends with its sources. It only joins, because its new date would also revive
+    /// whatever else was revoked by date, such as the access to a chat account.
+    #[must_use]
+    pub fn readmitted(&self, moved_at_s: u64, removed: Option<LogTime>) -> Self {
+        let mut token = self.for_room_only();
+        token.nbf = self.issued_at_s().max(Some(moved_at_s));
+        if let Some(lineage) = self.lineage() {
+            token.set_lineage(&Lineage { overruled: removed, ..lineage });
+        }
+        token
     }
 
     /// Notes a move within its meeting, or to another. The lineage stays, for it may come back.

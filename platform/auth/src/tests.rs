@@ -394,3 +394,23 @@ fn a_move_into_a_breakout_room_is_a_visit_from_whichever_meeting_it_comes() {
         assert!(!token.is_of_breakout_visit(), "{from}");
     }
 }
+
+#[test]
+fn a_room_that_only_looks_like_a_breakout_room_is_another_meeting() {
+    for (from, to) in [("hall", "hall~breakout-1"), ("hall~breakout-1", "hall")] {
+        let video = json!({ "roomJoin": true, "room": from, "roomAdmin": true });
+        let mut token = claims(json!({ "video": video })).token;
+        token.move_to(&to.into());
+        assert!(!token.is_of_breakout_visit(), "{to}");
+        assert!(!token.grant().room_admin, "{to}");
+    }
+}
+
+#[test]
+fn the_new_date_of_a_readmitted_token_revives_nothing_but_the_join() {
+    let video = json!({ "roomJoin": true, "room": "hall", "roomAdmin": true });
+    let token = claims(json!({ "video": video, "im": true, "nbf": NOW_S - 9 })).token;
+    let readmitted = token.readmitted(NOW_S, None);
+    assert_eq!(readmitted.issued_at_s(), Some(NOW_S));
+    assert!(!readmitted.flag("im") && !readmitted.grant().room_admin);
+}

@@ -45,6 +45,11 @@ impl DoorTable {
         breakouts.any(|breakout| rooms.room(&breakout.room).is_some())
     }
 
+    /// Whether a room has the name of a breakout room, and its meeting does not list it.
+    pub(crate) fn is_ended_breakout(&self, room: &RoomName) -> bool {
+        room.is_breakout_name() && self.of(room).is_none_or(|door| door.room == *room)
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.doors.len()
     }

@@ -127,6 +127,7 @@ pub(crate) fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
             // A key is meant to outlast the expiry of a link.
             let derivation = Derivation {
                 seen: lineage.seen,
+                overruled: None,
                 sources: &lineage.sources,
                 has_operator_ended: false,
                 has_offer_lapsed: false,

@@ -49,7 +49,8 @@ pub struct Standing {
     pub ended_at: Option<LogTime>,
     /// The tokens that are revoked for the whole meeting, if it had breakout rooms then.
     pub(crate) revoked: RevokedTokens,
-    /// They have been in the call, and left it after every ending up to this one.
+    /// They have been in the call since its room opened, and left it after every ending up to this
+    /// one.
     pub(crate) inside_until: Option<LogTime>,
     /// A host keeps them out, whatever token they bring.
     pub(crate) is_kept_out: bool,
@@ -130,6 +131,11 @@ impl StandingTable {
     #[must_use]
     pub fn count(&self) -> usize {
         self.expiries.size()
+    }
+
+    /// Whether anybody has a standing in the meeting of this main room.
+    pub(crate) fn has_meeting(&self, meeting: &RoomName) -> bool {
+        self.meetings.get(meeting).is_some()
     }
 
     /// Whether a standing exists, or there is room for it.
@@ -242,14 +248,24 @@ pub(crate) fn keep_only_for(
 
 /// Forgets what holds only until a meeting is over.
 pub(crate) fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    change_all(tx, meeting, |standing| {
+        standing.is_kept_out = false;
+        standing.breakout = None;
+        standing.permission = None;
+    });
+}
+
+/// Forgets who has been in the call, which ends the tokens that held only by that.
+pub(crate) fn forget_visits(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    change_all(tx, meeting, |standing| standing.inside_until = None);
+    announce_change(tx, meeting, None);
+}
+
+fn change_all(tx: &mut Transaction<'_>, meeting: &RoomName, edit: fn(&mut Standing)) {
     let Some(standings) = tx.state().standings.meetings.get(meeting).cloned() else { return };
     for before in standings.values() {
-        let mut standing =
-            Standing { is_kept_out: false, breakout: None, permission: None, ..before.clone() };
-        // What is left of a guest who was never put out is a visit.
-        if standing.ended_at.is_none() && !may_have_made_links(&standing.identity) {
-            standing.kept_until = standing.kept_until.min(tx.at + VISIT_KEPT_FOR);
-        }
+        let mut standing = before.clone();
+        edit(&mut standing);
         if standing != *before {
             save(tx, standing);
         }

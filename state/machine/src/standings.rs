@@ -38,13 +38,21 @@ pub struct RoomCredential<'a> {
 pub struct Derivation<'a> {
     /// [`StandingTable::last_ending`] when it was made.
     pub seen: LogTime,
+    /// The removal of its bearer that a move has overruled. No two endings have the same time.
+    pub overruled: Option<LogTime>,
     /// The people and links that it came through, the first one first.
     pub sources: &'a [Identity],
     /// The operator who made the first of them has lost that right.
     pub has_operator_ended: bool,
     /// The link that gave it has expired, or the broadcast from which its bearer was invited is
-    /// over. That ends it unless they have joined.
+    /// over. That ends it unless they have joined since the room opened.
     pub has_offer_lapsed: bool,
+}
+
+impl Derivation<'_> {
+    fn ending_of(&self, standing: Option<&Standing>) -> Option<LogTime> {
+        standing?.ended_at.filter(|at| Some(*at) != self.overruled)
+    }
 }
 
 /// Why a token no longer holds.
@@ -74,7 +82,8 @@ impl State {
     }
 
     /// Whether a host keeps an identity out of the meeting that a room belongs to.
-    pub(crate) fn is_kept_out(&self, room: &RoomName, identity: &Identity) -> bool {
+    #[must_use]
+    pub fn is_kept_out(&self, room: &RoomName, identity: &Identity) -> bool {
         self.standing(room, identity).is_some_and(|standing| standing.is_kept_out)
     }
 
@@ -146,7 +155,7 @@ impl State {
         bearer: &Identity,
         derivation: Derivation<'_>,
     ) -> Result<(), Lapse> {
-        if self.standing(room, bearer).is_some_and(|own| own.ended_at > Some(derivation.seen)) {
+        if derivation.ending_of(self.standing(room, bearer)) > Some(derivation.seen) {
             return Err(Lapse::Removed);
         }
         if self.has_source_ended(room, bearer, derivation) {
@@ -156,7 +165,7 @@ impl State {
     }
 
     /// Somebody who has been in the call since a source ended stands on their own, with all that
-    /// they derive: the hosts have seen them, and can remove them.
+    /// they derive, until the room closes: the hosts have seen them, and can remove them.
     fn has_source_ended(
         &self,
         room: &RoomName,
@@ -173,8 +182,7 @@ impl State {
         let mut harmless_until = Some(derivation.seen);
         for identity in iter::once(bearer).chain(derivation.sources.iter().rev()) {
             let standing = self.standing(room, identity);
-            let ended_at = standing.and_then(|standing| standing.ended_at);
-            if ended_at > harmless_until {
+            if derivation.ending_of(standing) > harmless_until {
                 return true;
             }
             if self.is_in_meeting(room, identity) {

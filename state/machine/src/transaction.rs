@@ -4,7 +4,7 @@ use alloc::{boxed::Box, string::String, sync::Arc, vec::Vec};
 use core::any::Any;
 
 use proto::{
-    id::ParticipantSid,
+    id::{ParticipantSid, RoomName},
     level::Level,
     room::data_blob::DataBlob,
     store::{Batch, Direction, Overlay, ScanControl, View},
@@ -29,6 +29,8 @@ pub struct Transaction<'a> {
     pub(crate) sets_permission: bool,
     /// The data blobs of a participant who is moved, between its departure and its join.
     pub(crate) moving_data_blobs: Vec<DataBlob>,
+    /// The meeting that a person is moved out of, between their departure and their join.
+    pub(crate) moving_from: Option<RoomName>,
     state: &'a mut Arc<State>,
     is_state_changed: bool,
     events: Vec<Events>,
@@ -61,6 +63,7 @@ impl<'a> Transaction<'a> {
             connecting: Vec::new(),
             sets_permission: false,
             moving_data_blobs: Vec::new(),
+            moving_from: None,
             state,
             is_state_changed: false,
             events: Vec::new(),

@@ -140,7 +140,7 @@ impl Session {
             let now = moment(&self.shared);
             match input {
                 Input::Arrival(arrival) => self.on_arrival(now, arrival),
-                Input::Event(Some(event)) => self.signal.handle_event(now, event),
+                Input::Event(Some(event)) => self.on_event(now, event),
                 Input::Event(None) => self.signal.handle_event(now, node_is_gone()),
                 Input::Socket(Incoming::Request(request)) => {
                     tracing::trace!(participant = %self.registered.sid, request = name_of(&*request), "received");
@@ -179,6 +179,18 @@ impl Session {
             Some(key) = self.keys.until_revoked(&self.key) => Input::KeyRevoked(key),
             () = wait => Input::Timeout,
         }
+    }
+
+    fn on_event(&mut self, now: Moment, event: SessionEvent) {
+        if let SessionEvent::Moved(moved) = &event {
+            let authenticator = &self.shared.authenticator;
+            let room = &moved.room.name;
+            if let Some(new) = authenticator.readmit(self.signal.token(), room, &moved.participant)
+            {
+                self.signal.replace_token(new);
+            }
+        }
+        self.signal.handle_event(now, event);
     }
 
     /// A newer socket replaces an older one, which is half-dead in a way that only its client has

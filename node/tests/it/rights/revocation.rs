@@ -1,10 +1,12 @@
 //! Tokens after a removal from a room, and after the end of all sessions.
 
+use std::time::Duration;
+
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
-use super::validate;
-use crate::harness::{ChatSocket, Node, SignalSocket, now_ms, sign, simulate, until};
+use super::{sequences::string, validate};
+use crate::harness::{ChatSocket, Node, SignalSocket, now_ms, pass, sign, simulate, until};
 
 /// A host's token that does not say when it was issued.
 fn undated_host_token(identity: &str) -> String {
@@ -73,6 +75,39 @@ fn a_removed_viewer_stays_a_viewer_and_returns_only_by_a_new_invitation() {
 
         let admission = accept(&invite(&node, &host, 2).await).ok().await;
         assert_eq!(validate(&node, admission["token"].as_str().unwrap()).await, 200);
+    });
+}
+
+#[test]
+fn a_guest_who_is_moved_in_after_a_removal_can_reconnect_until_the_next_removal() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let link = node.room_admin("lobby").post("/v1/rooms/lobby/invite-links", json!({}));
+        let guest = node.anonymous().with_token(&string(&link.ok().await["token"]));
+        let knock = json!({ "device": "the secret of a device" });
+        let answer = guest.post("/v1/rooms/lobby/knock", knock).ok().await;
+        let identity = string(&answer["identity"]);
+        let video = json!({ "roomAdmin": true, "room": "lobby", "destinationRoom": "hall" });
+        let backend = node.anonymous().with_claims(json!({ "sub": "backend", "video": video }));
+
+        let mut removed_tokens: Vec<String> = Vec::new();
+        for _ in 0..2 {
+            let tab = SignalSocket::join(&node, &string(&answer["token"])).await;
+            let request =
+                json!({ "room": "lobby", "identity": identity, "destinationRoom": "hall" });
+            backend.twirp("RoomService/MoveParticipant", request).ok().await;
+            let token = string(&tab.told("roomMoved", |_| true).await["token"]);
+            assert_eq!(validate(&node, &token).await, 200);
+            for removed in &removed_tokens {
+                assert_eq!(validate(&node, removed).await, 401);
+            }
+
+            remove(&node, &identity).await;
+            assert_eq!(validate(&node, &token).await, 401);
+            removed_tokens.push(token);
+            // Tokens are dated in whole seconds.
+            pass(Duration::from_secs(2)).await;
+        }
     });
 }
 

@@ -5,12 +5,16 @@ use alloc::{format, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    room::{Command, Reject, command::Action},
+    level::Level,
+    room::{
+        Command, LeaveReason, Participant, Reject,
+        command::{Action, ParticipantAction},
+    },
 };
 
 use super::{Breakout, Door, announce_change, check_length, check_open, visitors};
 use crate::{
-    Domain, Transaction, ingress,
+    Domain, Transaction, egress, ingress,
     rooms::Rooms,
     standing_table::{self, Share},
 };
@@ -73,13 +77,13 @@ pub(super) fn assign(
     Ok(())
 }
 
-pub(super) fn close(tx: &mut Transaction<'_>, door: &mut Door) {
+pub(super) fn close(tx: &mut Transaction<'_>, door: &mut Door) -> Vec<Breakout> {
     // Afterwards, announcements no longer reach those who are still in a breakout room.
     announce_change(tx, door);
-    end(tx, door);
+    end(tx, door)
 }
 
-/// Takes the breakout rooms off the list, and ends what would otherwise outlast them.
+/// Takes the breakout rooms off the list. [`wind_up`] follows when the door is saved.
 pub(super) fn end(tx: &mut Transaction<'_>, door: &mut Door) -> Vec<Breakout> {
     let ended = core::mem::take(&mut door.breakouts);
     let rooms: Vec<&RoomName> = ended.iter().map(|breakout| &breakout.room).collect();
@@ -91,12 +95,49 @@ pub(super) fn end(tx: &mut Transaction<'_>, door: &mut Door) -> Vec<Breakout> {
 }
 
 /// Deletes the breakout rooms of a deleted room, which would go on without its hosts' decisions.
-pub(super) fn delete_rooms(tx: &mut Transaction<'_>, breakouts: Vec<Breakout>) {
-    // Other domains have yet to follow the main room's events.
-    let connecting = core::mem::take(&mut tx.connecting);
+pub(super) fn delete_rooms(tx: &mut Transaction<'_>, breakouts: &[Breakout]) {
     for Breakout { room, .. } in breakouts {
-        // A room that nobody has entered is not open.
-        let _ = Rooms::apply(tx, Command { room, action: Action::Close });
+        act(tx, room, Action::Close);
     }
+}
+
+/// Ends what goes on in breakout rooms that have ended, where no host could stop it any more.
+pub(super) fn wind_up(tx: &mut Transaction<'_>, ended: &[Breakout]) {
+    if tx.level < Level::RELEASE_0_4 {
+        return;
+    }
+
+    for Breakout { room, .. } in ended {
+        // Somebody who was moved in at the last moment is about to be moved back.
+        if tx.state().rooms.participants(room).any(is_person) {
+            end_forwardings(tx, room);
+        } else {
+            act(tx, room, Action::Close);
+        }
+        // A broadcast would wait for its room to open again.
+        egress::stop_all(tx, room);
+    }
+}
+
+/// Agents, recorders and forwarded participants belong to the room that they are in.
+pub(super) fn is_person(participant: &Participant) -> bool {
+    participant.keeps_open() && !participant.kind.is_forwarded()
+}
+
+/// They leave as removed, or a link between rooms would bring them back.
+fn end_forwardings(tx: &mut Transaction<'_>, room: &RoomName) {
+    let forwarded = tx.state().rooms.participants(room).filter(|who| who.kind.is_forwarded());
+    let identities: Vec<Identity> = forwarded.map(|who| who.identity.clone()).collect();
+    for identity in identities {
+        let action = ParticipantAction::Leave { reason: LeaveReason::Removed };
+        act(tx, room, Action::Participant { identity, sid: None, action });
+    }
+}
+
+fn act(tx: &mut Transaction<'_>, room: &RoomName, action: Action) {
+    // Other domains may have yet to follow the main room's events.
+    let connecting = core::mem::take(&mut tx.connecting);
+    // A room that nobody has entered is not open.
+    let _ = Rooms::apply(tx, Command { room: room.clone(), action });
     tx.connecting = connecting;
 }

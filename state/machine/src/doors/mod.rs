@@ -127,6 +127,7 @@ impl Domain for Doors {
             None => new_door(tx, room)?,
         };
 
+        let mut ended = Vec::new();
         match action {
             Action::Knock { identity, name } => return visitors::knock(tx, &door, identity, name),
             Action::Withdraw(identity) => {
@@ -145,13 +146,14 @@ impl Domain for Doors {
             Action::Assign { identity, destination } => {
                 breakouts::assign(tx, &mut door, &identity, &destination)?;
             }
-            Action::CloseBreakouts => breakouts::close(tx, &mut door),
+            Action::CloseBreakouts => ended = breakouts::close(tx, &mut door),
         }
 
         // What a host does to a closed room counts as its latest use.
         door.closed_at = tx.state().rooms.room(&door.room).is_none().then_some(tx.at);
         announce_change(tx, &door);
         door_table::save(tx, door);
+        breakouts::wind_up(tx, &ended);
         Ok(())
     }
 
@@ -224,17 +226,24 @@ fn follow_event(tx: &mut Transaction<'_>, mut door: Door, event: &room::Event) {
         }
         EventKind::RoomOpened(_) if is_main_room => door.closed_at = None,
         EventKind::RoomClosed(_, reason) if is_main_room => {
-            door.closed_at = Some(tx.at);
-            let breakouts = breakouts::end(tx, &mut door);
-            if *reason == LeaveReason::RoomDeleted {
-                end_meeting(tx, &mut door);
-                door_table::save(tx, door);
-                return breakouts::delete_rooms(tx, breakouts);
-            }
+            return follow_closure(tx, door, *reason);
         }
         _ => return,
     }
     door_table::save(tx, door);
+}
+
+fn follow_closure(tx: &mut Transaction<'_>, mut door: Door, reason: LeaveReason) {
+    door.closed_at = Some(tx.at);
+    let ended = breakouts::end(tx, &mut door);
+    if reason == LeaveReason::RoomDeleted {
+        end_meeting(tx, &mut door);
+        door_table::save(tx, door);
+        breakouts::delete_rooms(tx, &ended);
+    } else {
+        door_table::save(tx, door);
+    }
+    breakouts::wind_up(tx, &ended);
 }
 
 fn expire(tx: &mut Transaction<'_>, mut door: Door) {

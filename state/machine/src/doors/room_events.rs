@@ -11,7 +11,7 @@ use proto::{
     },
 };
 
-use super::{Admission, Door, visitors};
+use super::{Admission, Door, breakouts::is_person, visitors};
 use crate::{
     Domain as _, Transaction, door_table, ingress,
     rooms::Rooms,
@@ -20,7 +20,6 @@ use crate::{
 
 pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
     let room = &event.room;
-    let is_person = |who: &Participant| who.keeps_open() && !who.kind.is_forwarded();
     match &event.kind {
         EventKind::TokensRevoked(identity) => put_out(tx, room, identity),
         EventKind::ParticipantLeft(who, LeaveReason::Removed) if is_person(who) => {
@@ -29,7 +28,8 @@ pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
         EventKind::ParticipantLeft(who, reason) if is_person(who) => {
             note_departure(tx, room, &who.identity, *reason);
         }
-        EventKind::ParticipantJoined(who) if is_person(who) => note_join(tx, room, &who.identity),
+        EventKind::ParticipantJoined(who) if is_person(who) => note_join(tx, room, who),
+        EventKind::RoomClosed(..) if tx.state().meeting_of(room) == room => end_sparing(tx, room),
         EventKind::ParticipantChanged(who) if who.identity.is_minted() => {
             if tx.sets_permission {
                 note_permission(tx, room, who);
@@ -92,13 +92,50 @@ fn act_in_other_rooms(
     tx.connecting = connecting;
 }
 
-fn note_join(tx: &mut Transaction<'_>, room: &RoomName, identity: &Identity) {
-    let meeting = tx.state().meeting_of(room);
-    if meeting != room {
-        let meeting = meeting.clone();
-        standing_table::change(tx, &meeting, identity, Share::Visit, |standing| {
-            standing.breakout = Some(room.clone());
-        });
+/// Those whose source has ended were spared because the hosts could see them. In a room that they
+/// open again, nobody would.
+fn end_sparing(tx: &mut Transaction<'_>, meeting: &RoomName) {
+    if tx.state().standings.has_meeting(meeting) {
+        standing_table::forget_visits(tx, meeting);
+        ingress::end_with_makers(tx, meeting);
+    }
+}
+
+fn note_join(tx: &mut Transaction<'_>, room: &RoomName, who: &Participant) {
+    let meeting = tx.state().meeting_of(room).clone();
+    if meeting != *room {
+        change_assignment(tx, room, &who.identity, |assigned| *assigned = Some(room.clone()));
+    }
+
+    // What a guest brings from another meeting is newer than what was decided here.
+    let Some(former) = tx.moving_from.take().filter(|former| *former != meeting) else { return };
+    let has_changed = |meeting: &RoomName| {
+        tx.state().standings.get(meeting, &who.identity).is_some_and(|own| own.permission.is_some())
+    };
+    if who.identity.is_minted() && (has_changed(&former) || has_changed(&meeting)) {
+        note_permission(tx, room, who);
+        note_fixed_name(tx, room, who);
+    }
+}
+
+/// Changes both records of where somebody belongs: the standing, by which their tokens are judged,
+/// and the door's, by which they find back after a reload.
+fn change_assignment(
+    tx: &mut Transaction<'_>,
+    room: &RoomName,
+    identity: &Identity,
+    edit: impl Fn(&mut Option<RoomName>),
+) {
+    let Some(mut door) = tx.state().doors.of(room).cloned() else { return };
+    standing_table::change(tx, &door.room, identity, Share::Visit, |own| edit(&mut own.breakout));
+
+    let mut visitor = visitors::visitor(tx, &door, identity);
+    let before = visitor.breakout.clone();
+    edit(&mut visitor.breakout);
+    // A full door has no row about them that could be out of date.
+    if visitor.breakout != before && visitors::remember(tx, &mut door, &visitor).is_ok() {
+        standing_table::announce_change(tx, &door.room, Some(identity));
+        door_table::save(tx, door);
     }
 }
 
@@ -108,17 +145,21 @@ fn note_departure(
     identity: &Identity,
     reason: LeaveReason,
 ) {
-    let meeting = tx.state().meeting_of(room);
+    let meeting = tx.state().meeting_of(room).clone();
+    let is_moved = reason == LeaveReason::Moved;
+    tx.moving_from = is_moved.then(|| meeting.clone());
     let inside_until = identity.is_minted().then(|| tx.state().standings.last_ending());
-    let is_moved_out = reason == LeaveReason::Moved && meeting != room;
-    if inside_until.is_none() && meeting == room {
+    if inside_until.is_none() && meeting == *room {
         return;
     }
 
-    let meeting = meeting.clone();
+    if is_moved && meeting != *room {
+        change_assignment(tx, room, identity, |assigned| {
+            assigned.take_if(|assigned| assigned == room);
+        });
+    }
     standing_table::change(tx, &meeting, identity, Share::Visit, |standing| {
         standing.inside_until = inside_until;
-        standing.breakout.take_if(|breakout| is_moved_out && breakout == room);
     });
     // Some tokens held only while they were inside: that for a breakout room, and those from the
     // link of a former operator, which a host may have passed on.

@@ -6,19 +6,32 @@ use core::time::Duration;
 use proto::{
     error::ErrorCode,
     grant::Permission,
-    id::{NodeId, RoomName},
+    id::{Identity, NodeId, RoomName},
+    level::Level,
     media::Source,
     room::{
-        LeaveReason, Participant, RoomSettings,
-        command::{Action as RoomAction, ParticipantAction},
+        self, LeaveReason, Participant, RoomSettings,
+        command::{Action as RoomAction, ParticipantAction, RevokedTokens},
     },
+    time::LogTime,
 };
 
 use super::{
     Action, Breakout, Command, Doors, KNOCK_LASTS, MEETING_KEPT_FOR, Verdict, WAITING_MAX, verdict,
-    waiting, with_sound, without_sound,
+    visitor, waiting, with_sound, without_sound,
 };
-use crate::{Machine, door_model::WAITING_ROOM_KEPT_FOR, tests::Replica};
+use crate::{
+    Machine,
+    door_model::WAITING_ROOM_KEPT_FOR,
+    rooms::RoomTransactions,
+    standings::{Derivation, Lapse},
+    tests::Replica,
+};
+
+/// Identities of the form that links give.
+const GUEST: &str = "guest-01234567890123456789";
+const HOST: &str = "host-01234567890123456789";
+const HOSTS_LINK: &str = "stoa:host-link";
 
 const NEWCOMER: Verdict = Verdict::Wait { until: None };
 const LOCK: Action = Action::Set { locked: Some(true), waiting_room: None };
@@ -62,6 +75,57 @@ fn leave(replica: &mut Replica, room: &str, identity: &str, reason: LeaveReason)
     let action = ParticipantAction::Leave { reason };
     let action = RoomAction::Participant { identity: identity.into(), sid: None, action };
     replica.room(room, action).unwrap();
+}
+
+/// Moves somebody as a node does.
+fn transfer(replica: &mut Replica, from: &str, identity: &str, to: &str) {
+    let leaving = replica.machine.state().rooms.participant(&from.into(), &identity.into());
+    let sid = format!("PA_{identity}_{to}").into();
+    let participant = Box::new(Participant { sid, ..leaving.unwrap().clone() });
+    let action = ParticipantAction::Leave { reason: LeaveReason::Moved };
+    let leave = RoomAction::Participant { identity: identity.into(), sid: None, action };
+    let create = Some(RoomSettings::default());
+    let join = RoomAction::Join { room_sid: "RM_2".into(), create, participant };
+
+    let commands = [(from, leave), (to, join)];
+    let commands = commands.map(|(room, action)| room::Command { room: room.into(), action });
+    replica.apply::<RoomTransactions>(&commands.into()).unwrap();
+}
+
+/// Opens "class" with its teacher, and two breakout rooms.
+fn open_breakouts(replica: &mut Replica) -> [RoomName; 2] {
+    let rooms = [7, 8].map(|number| RoomName::from("class").breakout(number));
+    let breakouts = rooms.clone().map(|room| Breakout { room, title: "Group".into() });
+    join(replica, "class", "teacher");
+    act(replica, Action::OpenBreakouts(breakouts.into())).unwrap();
+    rooms
+}
+
+fn forward_teacher(replica: &mut Replica, room: &RoomName) {
+    let action = RoomAction::Forward {
+        source: "class".into(),
+        identity: "teacher".into(),
+        room_sid: "RM_2".into(),
+        settings: RoomSettings::default(),
+    };
+    replica.room(room.as_str(), action).unwrap();
+}
+
+fn revoke_hosts_links(replica: &mut Replica) {
+    let tokens = RevokedTokens { issued_before_s: 1, undated_until_s: 0 };
+    replica.room("class", RoomAction::Revoke { identity: HOSTS_LINK.into(), tokens }).unwrap();
+}
+
+/// Judges the token for "class" that [`HOST`] got from a hosts' link before any ending.
+fn check_host(replica: &Replica, overruled: Option<LogTime>) -> Result<(), Lapse> {
+    let derivation = Derivation {
+        seen: LogTime(0),
+        overruled,
+        sources: &[HOSTS_LINK.into()],
+        has_operator_ended: false,
+        has_offer_lapsed: false,
+    };
+    replica.machine.state().check_derivation(&"class".into(), &HOST.into(), derivation)
 }
 
 fn pass(replica: &mut Replica, time: Duration) {
@@ -197,13 +261,132 @@ fn a_mute_takes_the_sound_and_never_adds_a_source() {
 #[test]
 fn deleting_a_room_deletes_its_breakout_rooms() {
     let mut replica = Replica::default();
-    let rooms = [7, 8].map(|number| RoomName::from("class").breakout(number));
-    let breakouts = rooms.clone().map(|room| Breakout { room, title: "Group".into() });
-    join(&mut replica, "class", "teacher");
-    act(&mut replica, Action::OpenBreakouts(breakouts.into())).unwrap();
+    let rooms = open_breakouts(&mut replica);
     join(&mut replica, rooms[1].as_str(), "pupil-1");
 
     replica.room("class", RoomAction::Close).unwrap();
     assert_eq!(replica.machine.state().rooms.count(), 0);
     assert_eq!(Machine::restore(&replica.rows).unwrap().state().rooms.count(), 0);
+}
+
+#[test]
+fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without_people() {
+    let mut replica = Replica::default();
+    let [red, blue] = open_breakouts(&mut replica);
+    forward_teacher(&mut replica, &red);
+    forward_teacher(&mut replica, &blue);
+    join(&mut replica, blue.as_str(), "latecomer");
+
+    act(&mut replica, Action::CloseBreakouts).unwrap();
+    let rooms = &replica.machine.state().rooms;
+    assert_eq!(rooms.room(&red), None);
+    let in_blue: Vec<&str> = rooms.participants(&blue).map(|who| who.identity.as_str()).collect();
+    assert_eq!(in_blue, ["latecomer"]);
+    assert!(rooms.participant(&"class".into(), &"teacher".into()).is_some());
+    assert_eq!(replica.machine.state().standings.last_ending(), LogTime(0), "nobody is put out");
+}
+
+#[test]
+fn a_breakout_room_outlasts_its_end_at_the_level_of_the_last_release() {
+    let mut replica = Replica::default();
+    let [red, _] = open_breakouts(&mut replica);
+    forward_teacher(&mut replica, &red);
+
+    let close = Command { room: "class".into(), action: Action::CloseBreakouts };
+    replica.apply_at::<Doors>(Level::STORE, &close).unwrap();
+    assert_eq!(replica.machine.state().rooms.participants(&red).count(), 1);
+}
+
+#[test]
+fn who_is_in_the_call_at_a_revocation_is_spared_until_the_main_room_closes() {
+    for is_deleted in [true, false] {
+        let mut replica = Replica::default();
+        let [red, _] = open_breakouts(&mut replica);
+        join(&mut replica, red.as_str(), HOST);
+        revoke_hosts_links(&mut replica);
+        leave(&mut replica, red.as_str(), HOST, LeaveReason::ClientInitiated);
+        replica.room(red.as_str(), RoomAction::Close).unwrap();
+        assert_eq!(check_host(&replica, None), Ok(()));
+
+        join(&mut replica, "class", HOST);
+        if is_deleted {
+            replica.room("class", RoomAction::Close).unwrap();
+        } else {
+            leave(&mut replica, "class", HOST, LeaveReason::ClientInitiated);
+            leave(&mut replica, "class", "teacher", LeaveReason::ClientInitiated);
+            pass(&mut replica, Duration::from_secs(3_600));
+        }
+        assert_eq!(check_host(&replica, None), Err(Lapse::SourceEnded));
+
+        join(&mut replica, "class", "teacher");
+        assert_eq!(check_host(&replica, None), Err(Lapse::SourceEnded));
+    }
+}
+
+#[test]
+fn a_move_overrules_one_removal_and_no_other_ending() {
+    let mut replica = Replica::default();
+    let remove = |replica: &mut Replica| {
+        join(replica, "class", HOST);
+        leave(replica, "class", HOST, LeaveReason::Removed);
+        Some(replica.machine.state().standings.last_ending())
+    };
+    let first = remove(&mut replica);
+    assert_eq!(check_host(&replica, None), Err(Lapse::Removed));
+    assert_eq!(check_host(&replica, first), Ok(()));
+
+    revoke_hosts_links(&mut replica);
+    assert_eq!(check_host(&replica, first), Err(Lapse::SourceEnded));
+    remove(&mut replica);
+    assert_eq!(check_host(&replica, first), Err(Lapse::Removed));
+}
+
+#[test]
+fn the_assignment_follows_every_move() {
+    let mut replica = Replica::default();
+    let [red, blue] = open_breakouts(&mut replica);
+    let pupil = Identity::from("pupil-1");
+    join(&mut replica, "class", "pupil-1");
+    act(&mut replica, Action::Assign { identity: pupil.clone(), destination: red.clone() })
+        .unwrap();
+
+    for (from, to, expected) in [
+        ("class", red.as_str(), Some(&red)),
+        (red.as_str(), blue.as_str(), Some(&blue)),
+        (blue.as_str(), "class", None),
+        ("class", red.as_str(), Some(&red)),
+        (red.as_str(), "yard", None),
+    ] {
+        transfer(&mut replica, from, "pupil-1", to);
+        let state = replica.machine.state();
+        let door = state.doors.of(&red).unwrap();
+        assert_eq!(visitor(&replica.rows, door, &pupil).breakout.as_ref(), expected, "{to}");
+        assert_eq!(state.standing(&red, &pupil).and_then(|own| own.breakout.as_ref()), expected);
+    }
+}
+
+#[test]
+fn a_guest_keeps_the_latest_permission_through_moves_between_meetings() {
+    let mut replica = Replica::default();
+    let allow = |replica: &mut Replica, room: &str, can_publish: bool| {
+        let permission = Permission { can_publish, ..Permission::default() };
+        let action = ParticipantAction::SetPermission { permission };
+        let action = RoomAction::Participant { identity: GUEST.into(), sid: None, action };
+        replica.room(room, action).unwrap();
+    };
+    let may_publish = |replica: &Replica, room: &str| {
+        let standing = replica.machine.state().standing(&room.into(), &GUEST.into());
+        standing?.permission.as_ref().map(|permission| permission.can_publish)
+    };
+    join(&mut replica, "class", GUEST);
+    transfer(&mut replica, "class", GUEST, "yard");
+    assert_eq!(may_publish(&replica, "yard"), None);
+
+    allow(&mut replica, "yard", false);
+    transfer(&mut replica, "yard", GUEST, "class");
+    assert_eq!(may_publish(&replica, "class"), Some(false));
+
+    allow(&mut replica, "class", true);
+    transfer(&mut replica, "class", GUEST, "yard");
+    assert_eq!(may_publish(&replica, "yard"), Some(true));
 }

@@ -14,7 +14,7 @@ use proto::{
         Command, Egress, Event, ExportFault, File, PendingOutput, Reject, Target, command::Action,
         event::EventKind, export::Exported, reject::Fault,
     },
-    id::{EgressId, NodeId},
+    id::{EgressId, NodeId, RoomName},
     lease::Lease,
     level::Level,
     room,
@@ -116,6 +116,16 @@ fn change(tx: &mut Transaction<'_>, command: &Command) -> Result<(), Reject> {
     let events = egresses.apply(at, rooms, command)?;
     commit(tx, events);
     Ok(())
+}
+
+/// Stops the running egresses of a room.
+pub(crate) fn stop_all(tx: &mut Transaction<'_>, room: &RoomName) {
+    let running = tx.state().egresses.of_room(room).filter(|egress| egress.runs());
+    let ids: Vec<EgressId> = running.map(|egress| egress.id.clone()).collect();
+    for egress in ids {
+        // Never rejected: the egress exists.
+        let _ = Egresses::apply(tx, Command { egress, action: Action::Stop });
+    }
 }
 
 /// Whether an action has a target that is valid only because it is sealed.

@@ -10,6 +10,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::EgressId,
     level::Level,
+    room,
 };
 
 use super::{ByUser, User, check_user};
@@ -48,6 +49,10 @@ impl Domain for ParticipantEgresses {
         };
 
         check_user(&user)?;
+        // The meeting's hosts could not stop it.
+        if tx.state().doors.is_ended_breakout(&start.room) {
+            return Err(room::Reject::RoomNotFound { room: start.room.clone() }.into());
+        }
         check_shares(tx, &user, &command, start)?;
         let started = Egresses::apply(tx, command)?;
         EGRESS_MAKERS.record(tx, id.as_str(), &user);

@@ -4,7 +4,7 @@ use alloc::{boxed::Box, format};
 
 use proto::{
     error::{ErrorCode, NodeError},
-    id::{IngressId, RoomName},
+    id::IngressId,
     ingress::{
         Action, Command, INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, IngressParticipant,
         METADATA_ALLOWANCE_BYTES, SHARED_BYTES_MAX,
@@ -93,7 +93,7 @@ pub fn check_ingress_of_participant(state: &State, command: &Command) -> Result<
     let Some(addition) = Addition::of(state, command) else { return Ok(()) };
     let room = &addition.guest.room;
     // Its ingress would never be deleted, and the meeting's hosts would not see it.
-    if addition.is_new && is_ended_breakout(state, room) {
+    if addition.is_new && state.doors.is_ended_breakout(room) {
         return Err(room::Reject::RoomNotFound { room: room.clone() }.into());
     }
 
@@ -101,11 +101,6 @@ pub fn check_ingress_of_participant(state: &State, command: &Command) -> Result<
     let of_meeting = all().filter(|ingress| ingress.guest.room.shares_meeting_with(room));
     addition.check("one meeting", of_meeting, MEETING_INGRESSES_MAX)?;
     addition.check("the participants' part of the cluster", all(), PARTICIPANT_INGRESSES_MAX)
-}
-
-fn is_ended_breakout(state: &State, room: &RoomName) -> bool {
-    let mut listed = state.doors.of(room).into_iter().flat_map(|door| &door.breakouts);
-    room.main_room() != room.as_str() && !listed.any(|breakout| breakout.room == *room)
 }
 
 /// A command that makes an ingress, or enlarges one.

@@ -32,7 +32,7 @@ const NO_EGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyMixes);
 const NO_INGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyIngresses);
 
 /// The breakout room of `hall`.
-const RED: &str = "hall~breakout-red";
+const RED: &str = "hall~breakout-0123456789abcdef";
 
 /// The rooms `yard` and `hall`, which has the breakout room [`RED`].
 fn school() -> Replica {
@@ -267,6 +267,32 @@ fn the_ingresses_that_participants_made_in_breakout_rooms_end_with_those() {
         replica.apply::<Ingresses>(&delete).unwrap();
         assert!(!has_rows::<ParticipantIngresses>(&replica));
     }
+}
+
+#[test]
+fn the_egresses_of_breakout_rooms_end_with_those() {
+    let ends: [fn(&mut Replica); 2] = [
+        |replica| change_door(replica, "hall", doors::Action::CloseBreakouts).unwrap(),
+        |replica| replica.room("hall", RoomAction::Close).unwrap(),
+    ];
+    for end in ends {
+        let mut replica = school();
+        start(&mut replica, "ada", RED, "red").unwrap();
+        start(&mut replica, "ben", "yard", "yard").unwrap();
+
+        end(&mut replica);
+        let runs = |id: &str| replica.machine.state().egresses.egress(&id.into()).unwrap().runs();
+        assert_eq!([runs("red"), runs("yard")], [false, true]);
+        assert_eq!(start(&mut replica, "ada", RED, "late"), Err(ErrorCode::RoomNotFound));
+    }
+}
+
+#[test]
+fn a_room_that_only_looks_like_a_breakout_room_has_not_ended() {
+    let mut replica = school();
+    replica.open("hall~breakout-1");
+    start(&mut replica, "ada", "hall~breakout-1", "egress").unwrap();
+    ask(&mut replica, "ada", create("hall~breakout-1", "ingress", 0)).unwrap();
 }
 
 #[test]

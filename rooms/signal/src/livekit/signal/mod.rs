@@ -464,10 +464,21 @@ impl Signal {
 
     /// The token's API key was revoked: the client needs a token of another one to resume.
     pub fn handle_key_revoked(&mut self, now: Moment) {
-        let ssrcs = self.profile.token.other.remove_entry(SSRCS_CLAIM);
-        self.profile.token = self.profile.token.for_room_only();
-        self.profile.token.other.extend(ssrcs);
+        self.replace_token(self.profile.token.for_room_only());
         self.refresh(now);
+    }
+
+    /// The token from which the client's fresh ones are made.
+    #[must_use]
+    pub const fn token(&self) -> &Token {
+        &self.profile.token
+    }
+
+    /// Makes the client's fresh tokens from another one.
+    pub fn replace_token(&mut self, token: Token) {
+        let ssrcs = self.profile.token.other.remove_entry(SSRCS_CLAIM);
+        self.profile.token = token;
+        self.profile.token.other.extend(ssrcs);
     }
 
     /// What a token says of the participant has changed: a fresh one is due.
