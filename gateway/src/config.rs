@@ -48,6 +48,8 @@ pub struct Config {
     pub path_prefix: Arc<str>,
     /// The name, logo and colour of the pages.
     pub brand: Reloadable<crate::Brand>,
+    /// What is served at `/docs/`.
+    pub manual: crate::Manual,
     /// Egress and live streaming.
     pub live: LiveConfig,
     /// Rate and resource limits at the start; [`platform_http::ApiState::set_limits`] changes
@@ -80,6 +82,7 @@ impl Default for Config {
             behind_proxy: false,
             path_prefix: Arc::default(),
             brand: Reloadable::default(),
+            manual: |_| None,
             live: LiveConfig::default(),
             limits: Limits::default(),
         }

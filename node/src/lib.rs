@@ -12,9 +12,10 @@
 //! before a start; `operator` the command that adds one; `edge` the process of an edge;
 //! `signals` those that stop the program, and `failure` what else does; `models` the command that
 //! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
-//! [`in_process`] a node for tests.
+//! `book` the manual; [`in_process`] a node for tests.
 
 mod addresses;
+mod book;
 mod chat_services;
 mod cli;
 mod clock;

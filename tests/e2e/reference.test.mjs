@@ -1,4 +1,4 @@
-// The references: the API page and the .proto files that a node serves, and the manual's page of configuration keys.
+// What a node serves below /docs: the manual, the API page and the .proto files. And the page of configuration keys.
 
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";
@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 
 import protobuf from "protobufjs";
 
+import { assertAccessible } from "../harness/accessibility.mjs";
 import { codeBlocks } from "../harness/guide.mjs";
 import { KEY, ROOT, SECRET, STOA } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
@@ -44,7 +45,7 @@ extended(
       .map(({ operationId }) => operationId);
     const ids = [...operations, ...Object.keys(components.schemas).map((name) => `schema-${name}`)];
 
-    const page = await openReference(later, "/docs");
+    const page = await openReference(later, "/docs/api/");
     assert.equal(page.url(), url("/docs/api"));
     assert.deepEqual((await shownIds(page)).sort(), ids.sort());
 
@@ -130,6 +131,52 @@ scenario(
     assert.equal((await fetch(url("/docs/proto/stoa/im/v1/missing.proto"))).status, 404);
   },
 );
+
+/** Types into the manual's search, and returns where the best result leads, below `/docs/`. */
+async function bestResult(page, query) {
+  await page.$eval("#book-results", (results) => results.replaceChildren());
+  await page.$eval("#book-query", (input) => input.select());
+  await page.keyboard.sendCharacter(query);
+  const best = await page.waitForSelector("#book-results a", { visible: true });
+  return (await best.evaluate(({ href }) => href)).replace(url("/docs/"), "");
+}
+
+scenario("the manual has contents, a next page and a search, and old links still work", shared, async ({ later }) => {
+  const page = await shared.chromium.open(url("/docs"));
+  later({ page, identity: "manual", close: () => page.close() });
+  const follow = (action) => Promise.all([page.waitForNavigation(), action()]);
+  const title = () => page.$eval("h1", ({ textContent }) => textContent);
+  await page.setViewport({ width: 1280, height: 800 });
+  await page.waitForSelector("#book-query", { visible: true });
+
+  await page.click("#book-contents details:has([href='calls/rooms.html']) summary");
+  await follow(() => page.click("#book-contents [href='calls/rooms.html']"));
+  assert.equal(await title(), "Rooms");
+  await follow(() => page.click("[rel=next]"));
+  assert.equal(await title(), "The call page");
+
+  await page.keyboard.press("/");
+  assert.equal(await page.evaluate(() => document.activeElement.id), "book-query");
+  const pasted = [
+    ["waiting room", /^calls\/meetings\.html#/],
+    ["STOA_ROOM__MAX_PARTICIPANTS=50", /^reference\/keys\.html#room\.max_participants$/],
+    ['stoa_build_info{version="0.4.0"} 1', /^reference\/metrics\.html#stoa_build_info$/],
+    [`POST ${url("/v1/assets")}?x=1`, /^api#createAsset$/],
+    ["DELETE /v1/rooms/standup/egress", /^api#/],
+    ['{"code":2002,"name":"RoomFull"}', /^reference\/errors\.html#RoomFull$/],
+  ];
+  for (const [query, place] of pasted) assert.match(await bestResult(page, query), place, query);
+  await assertAccessible(page);
+
+  await page.keyboard.press("ArrowDown");
+  await follow(() => page.keyboard.press("Enter"));
+  assert.match(await page.$eval(":target", ({ textContent }) => textContent), /the room is full/);
+  // Chromium reports there what the Content Security Policy has blocked, and what was not found.
+  assert.deepEqual(page.lines, []);
+
+  const reference = await openReference(later, "/docs#createAsset");
+  assert.equal(reference.url(), url("/docs/api#createAsset"));
+});
 
 /** Runs `stoa check` on a file with this text. */
 function check(text) {

@@ -18,7 +18,7 @@ const LIMITED = { key: "website", secret: "the secret of a key that may sign lit
 /** The routes that take no token, by what protects them. */
 const PUBLIC = {
   "nothing: pages": /^\S+ \/(|\{\*path\}|console|watch\/\{stream\}|embed\/\{asset\}|embed\/live\/\{stream\})$/,
-  "nothing: the API reference and the schema": /^GET \/docs(\/(|api\/?|proto\/(\{\*path\})?))?$/,
+  "nothing: the manual, the API reference and the schema": /^GET \/docs(\/(|api\/?|proto\/(\{\*path\})?))?$|^\S+ \/docs\/\{\*path\}$/,
   "nothing: probes and descriptions": /^GET \/(healthz|readyz|v1\/openapi\.json|v1\/sms\/codes)$/,
   "nothing: they show what an endpoint accepts, and that a session exists": /^GET \/wh[ie]p\/\{room\}(\/\{session\})?$/,
   "nothing: they name only URLs that are declared public": /^GET \/(v1\/nearest|settings\/regions)$/,
@@ -30,6 +30,14 @@ const PUBLIC = {
   "the signed URL of a stream": /^\S+ \/(live|wh[ie]p\/live)\/|^POST \/v1\/streams\/\{stream\}\/pass$|^GET \/v1\/streams\/\{stream\}\/card$/,
   "the signed URL of an asset or a file": /^\S+ \/library\/\{asset\}\/|^GET \/v1\/(oembed|files\/\{file\}\/\{name\})$/,
   "the request's signature, or a carrier's secret": /^\S+ \/(tc3|v1\/sms\/carriers\/\{name\}\/callback)$/,
+};
+
+/** The routes that the OpenAPI document leaves out. */
+const UNDOCUMENTED = {
+  "pages for people": /^\S+ \/(|\{\*path\}|console|watch\/\{stream\}|docs(\/.*)?)$/,
+  "another spelling of a documented path": /^GET \/rtc(\/v1)?\/$/,
+  "it is always refused": /^GET \/tc3$/,
+  "the sessions of a room that is called live, which are documented as those of any room": /^(PATCH|DELETE) \/wh[ie]p\/live\/\{stream\}$/,
 };
 
 /** What a room's token may call without naming a room. The answer is then about its own room. */
@@ -75,6 +83,13 @@ async function guardedRoutes() {
   return (await routes()).filter((route) => !Object.values(PUBLIC).some((pattern) => pattern.test(route)));
 }
 
+/** `METHOD /path` for each operation of the OpenAPI document that is not deprecated. */
+async function documentedRoutes() {
+  const { paths } = await ok(shared.node, "GET", "/openapi.json");
+  return Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).filter(([, operation]) => !operation.deprecated).map(([method]) => `${method.toUpperCase()} ${path}`));
+}
+
 /** Calls a route, with `ROOM` wherever a room is named. */
 function call(route, token, fields = {}) {
   const [method, template] = route.split(" ");
@@ -109,14 +124,17 @@ async function notRefused(token, cause) {
 
 scenario("the router's list has every documented operation, and no public entry is out of date", shared, async () => {
   const all = await routes();
-  const { paths } = await ok(shared.node, "GET", "/openapi.json");
-  const documented = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).filter(([, operation]) => !operation.deprecated).map(([method]) => `${method.toUpperCase()} ${path}`));
-  assert.deepEqual(documented.filter((route) => !all.includes(route)), []);
+  assert.deepEqual((await documentedRoutes()).filter((route) => !all.includes(route)), []);
   for (const route of ["GET /v1/backup", "GET /v1/recordings", "POST /whip/{room}", "POST /twirp/livekit.Egress/StopEgress"]) {
     assert.ok(all.includes(route), route);
   }
   assert.deepEqual(Object.values(PUBLIC).filter((pattern) => !all.some((route) => pattern.test(route))), []);
+});
+
+scenario("every route of the router is in the OpenAPI document", shared, async () => {
+  const documented = await documentedRoutes();
+  const isLeftOut = (route) => Object.values(UNDOCUMENTED).some((pattern) => pattern.test(route));
+  assert.deepEqual((await routes()).filter((route) => !documented.includes(route) && !isLeftOut(route)), []);
 });
 
 scenario("an expired token is refused on every route, in seconds and in milliseconds", shared, async () => {

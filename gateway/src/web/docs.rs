@@ -1,4 +1,4 @@
-//! The node's own documentation below `/docs`: the API reference, and the `.proto` files.
+//! What lies beside the manual below `/docs`: the API reference, and the `.proto` files.
 
 use axum::{
     Router,
@@ -13,11 +13,8 @@ use platform_http::Error;
 use super::page;
 
 pub(super) fn router() -> Router {
-    let to_reference = get(|| async { Redirect::temporary("/docs/api") });
     Router::new()
-        .route("/docs", to_reference.clone())
-        .route("/docs/", to_reference.clone())
-        .route("/docs/api/", to_reference)
+        .route("/docs/api/", get(|| async { Redirect::temporary("/docs/api") }))
         .route("/docs/api", get(reference))
         .route("/docs/proto/", get(proto_paths))
         .route("/docs/proto/{*path}", get(proto_file))

@@ -1,4 +1,4 @@
-//! Static web pages, the API reference, health checks, and demo tokens for `--dev`.
+//! Static web pages, the manual, the API reference, health checks, and demo tokens for `--dev`.
 //!
 //! `cargo xtask pages` builds `web/` into `gateway/pages`, which is embedded. Files with a hash
 //! in their name are immutable and may be cached forever; all others are revalidated by ETag.
@@ -6,6 +6,7 @@
 mod brand;
 mod docs;
 mod encoding;
+mod manual;
 mod page;
 #[cfg(test)]
 mod tests;
@@ -24,8 +25,11 @@ use axum::{
 use platform_http::Error;
 use rooms_signal::node_api::Call;
 
-pub use self::brand::{Brand, BrandConfig, BrandError};
 pub(crate) use self::token::own_url;
+pub use self::{
+    brand::{Brand, BrandConfig, BrandError},
+    manual::{Manual, ManualFile},
+};
 use crate::GatewayState;
 
 /// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps
@@ -59,6 +63,8 @@ pub(crate) fn router(shared: GatewayState) -> Router {
         .merge(docs::router())
         .layer(branded.clone())
         .layer(map_response(guard));
+    // The manual is about Stoa, whatever the service's brand.
+    let manual = manual::router(shared.config.manual).layer(map_response(guard));
     let console = Router::new()
         .route("/console", any(console))
         .layer(branded.clone())
@@ -74,6 +80,7 @@ pub(crate) fn router(shared: GatewayState) -> Router {
         .with_state(shared)
         .merge(console)
         .merge(watch)
+        .merge(manual)
         .merge(pages)
 }
 

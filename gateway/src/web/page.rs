@@ -16,7 +16,7 @@ use super::encoding::{self, Encoding};
 /// Names with a hash may be kept for a year, which is as long as caches go.
 const IMMUTABLE: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
 /// Other names are asked for again each time, by their tag.
-const ASK_AGAIN: HeaderValue = HeaderValue::from_static("no-cache");
+pub(super) const ASK_AGAIN: HeaderValue = HeaderValue::from_static("no-cache");
 /// Length of the hash in a built file's name.
 const NAME_HASH_LEN: usize = 8;
 
@@ -94,7 +94,7 @@ fn tag(hash: &[u8; 32], encoding: Encoding) -> HeaderValue {
 }
 
 /// Whether `If-None-Match` names a tag (RFC 9110 13.1.2, weak comparison).
-fn names(tags: &HeaderValue, tag: &HeaderValue) -> bool {
+pub(super) fn names(tags: &HeaderValue, tag: &HeaderValue) -> bool {
     let (Ok(tags), Ok(tag)) = (tags.to_str(), tag.to_str()) else { return false };
     tags.split(',').map(|t| t.trim().trim_start_matches("W/")).any(|t| t == "*" || t == tag)
 }

@@ -7,6 +7,7 @@ use rooms_signal::node_api::Answer;
 use serde_json::{Value, json};
 
 use super::{
+    ManualFile,
     encoding::{Encoding, accepted},
     page::has_hash,
 };
@@ -88,6 +89,43 @@ async fn each_form_of_a_page_has_a_tag_of_its_own_and_says_what_it_depends_on() 
         assert!(response.bytes().await.unwrap().len() < whole);
         let again = get(asked).header("if-none-match", &headers["etag"]).send().await.unwrap();
         assert_eq!((again.status().as_u16(), &again.headers()["etag"]), (304, &headers["etag"]));
+    }
+}
+
+#[tokio::test]
+async fn the_manual_is_sent_in_the_coding_that_is_asked_for_and_only_when_it_has_changed() {
+    let mut config = testing::config();
+    config.manual = |path| {
+        let file =
+            ManualFile { media_type: "text/html", hash: 1, plain: b"text", gzip: Some(b"z") };
+        (path == "calls/rooms.html").then_some(file)
+    };
+    let served = testing::serve(config).await;
+    let url = |path: &str| format!("{}/docs/{path}", served.url);
+    let get = |codings: &'static str| {
+        Client::new().get(url("calls/rooms.html")).header("accept-encoding", codings)
+    };
+
+    let plain = get("br").send().await.unwrap();
+    let tag = plain.headers()["etag"].clone();
+    assert_eq!(plain.headers()["content-type"], "text/html");
+    assert!(plain.headers().contains_key("content-security-policy"));
+    assert_eq!(plain.text().await.unwrap(), "text");
+    assert_eq!(get("br").header("if-none-match", &tag).send().await.unwrap().status(), 304);
+
+    let gzipped = get("br, gzip").header("if-none-match", &tag).send().await.unwrap();
+    assert_eq!(gzipped.headers()["content-encoding"], "gzip");
+    assert_eq!(gzipped.text().await.unwrap(), "z");
+
+    let table = [
+        (Method::GET, "calls/absent.html", 404),
+        (Method::POST, "calls/rooms.html", 404),
+        (Method::GET, "api", 200),
+        (Method::GET, "proto/stoa/im/v1/im.proto", 200),
+    ];
+    for (method, path, status) in table {
+        let response = Client::new().request(method, url(path)).send().await.unwrap();
+        assert_eq!(response.status(), status, "{path}");
     }
 }
 

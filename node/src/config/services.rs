@@ -67,6 +67,7 @@ impl Config {
             path_prefix: self.path_prefix().unwrap_or_default().into(),
             ice_servers: ice_servers.collect(),
             limits: self.gateway_limits(),
+            manual: crate::book::find,
             ..gateway::Config::default()
         }
     }

@@ -1,0 +1,99 @@
+//! From Markdown to the files of the book.
+//!
+//! A missing page or a broken link does not fail the build of the program. The link stays as it
+//! is, and the crate's tests report it.
+
+mod contents;
+mod layout;
+mod links;
+mod page;
+
+use std::{
+    collections::BTreeMap,
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use serde_json::{Value, json};
+
+use self::{
+    contents::{CONTENTS, Contents},
+    layout::Layout,
+    links::{Links, address},
+    page::Page,
+};
+
+/// The files that are copied: their addresses in the book, and their paths in the repository.
+const ASSETS: [(&str, &str); 4] = [
+    ("book.css", "manual/assets/book.css"),
+    ("book.js", "manual/assets/book.js"),
+    ("search.js", "manual/assets/search.js"),
+    ("icon.svg", "web/src/icon.svg"),
+];
+
+/// Every file of the book, by its address below `/docs/`.
+pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let contents = Contents::parse(&read_text(CONTENTS)?);
+    let layout = Layout { template: read_text("manual/assets/page.html")?, contents: &contents };
+    let mut links = Links::new(&contents);
+    let mut files = BTreeMap::new();
+    let mut search_index = Vec::new();
+
+    for path in contents.pages().map(|chapter| chapter.path.as_str()).chain([CONTENTS]) {
+        let markdown = match read_text(path) {
+            Ok(markdown) => markdown,
+            Err(error) => {
+                println!("cargo::warning={CONTENTS} names {error}");
+                continue;
+            }
+        };
+        let page = Page::render(path, &markdown, &mut links);
+        let address = address(path);
+        if path != CONTENTS {
+            search_index.push(search_entry(&address, contents.part_of(path), &page));
+        }
+        files.insert(address.clone(), layout.wrap(&address, &page).into_bytes());
+    }
+
+    for (address, path) in links.listings {
+        let page = Page::listing(&path, &read_text(&path)?);
+        files.insert(address.clone(), layout.wrap(&address, &page).into_bytes());
+    }
+    let assets = ASSETS.map(|(address, path)| (address.to_owned(), path.to_owned()));
+    for (address, path) in links.images.into_iter().chain(assets) {
+        files.insert(address, read(&path)?);
+    }
+    files.insert("search.json".to_owned(), Value::Array(search_index).to_string().into_bytes());
+    Ok(files)
+}
+
+/// A page as `assets/search.js` reads it.
+fn search_entry(address: &str, part: &str, page: &Page) -> Value {
+    let sections = page.sections.iter().map(|section| {
+        let words: Vec<&str> = section.text.split_whitespace().collect();
+        json!({ "anchor": section.anchor, "heading": section.heading, "text": words.join(" ") })
+    });
+    let sections: Vec<Value> = sections.collect();
+    json!({ "address": address, "part": part, "title": page.title, "sections": sections })
+}
+
+/// Where a file of the repository is. Cargo runs a build script in its crate's folder.
+fn in_repository(path: &str) -> PathBuf {
+    Path::new("..").join(path)
+}
+
+/// Reads a file of the repository, and has the book made again when it changes.
+fn read(path: &str) -> io::Result<Vec<u8>> {
+    let file = in_repository(path);
+    println!("cargo::rerun-if-changed={}", file.display());
+    fs::read(file).map_err(|error| io::Error::new(error.kind(), format!("{path}: {error}")))
+}
+
+fn read_text(path: &str) -> io::Result<String> {
+    Ok(String::from_utf8_lossy(&read(path)?).into_owned())
+}
+
+/// Text for an element, or for an attribute in double quotes.
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}

@@ -1,0 +1,35 @@
+//! The manual as a book: the pages that `docs/SUMMARY.md` lists, as HTML with contents and search.
+//!
+//! `build.rs` renders them with `render/`, and adds the style and the scripts in `assets/`. A node
+//! renders and compresses nothing. It sends these bytes from the program's file, so they take
+//! memory only once they are read.
+//!
+//! Only `node` uses this crate, because whatever does is compiled again after each edit of a page.
+
+#[cfg(test)]
+mod tests;
+
+/// A file of the book.
+#[derive(Debug)]
+pub struct File {
+    /// Its address below `/docs/`.
+    pub path: &'static str,
+    /// Its `Content-Type`.
+    pub media_type: &'static str,
+    /// Changes with its bytes.
+    pub hash: u64,
+    /// Its bytes.
+    pub plain: &'static [u8],
+    /// The same in gzip, unless they are compressed already.
+    pub gzip: Option<&'static [u8]>,
+}
+
+static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+
+/// The file at a path below `/docs/`. A page also answers without its ending, and with `.md`, by
+/// which error messages and alerts name it.
+#[must_use]
+pub fn find(path: &str) -> Option<&'static File> {
+    let stem = if path.is_empty() { "index" } else { path.strip_suffix(".md").unwrap_or(path) };
+    FILES.iter().find(|file| file.path == path || file.path.strip_suffix(".html") == Some(stem))
+}
