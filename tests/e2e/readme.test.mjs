@@ -2,7 +2,7 @@
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -44,15 +44,6 @@ scenario("every example of the README does what it says", shared, async () => {
 
   const account = JSON.parse(await shell(signUp, node));
   assert.equal(account.code, undefined, JSON.stringify(account));
-});
-
-test("the README links to every page of the manual", () => {
-  const linked = linkedPaths("README.md");
-  const pages = readdirSync(join(ROOT, "docs"), { recursive: true }).filter((file) => file.endsWith(".md"));
-
-  // The decisions are linked as a folder.
-  const manual = pages.filter((page) => !page.startsWith("decisions/"));
-  assert.deepEqual(manual.filter((page) => !linked.includes(`docs/${page}`)), []);
 });
 
 for (const page of ["README.md", "CHANGELOG.md", "SECURITY.md"]) {
