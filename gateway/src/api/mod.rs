@@ -84,6 +84,12 @@ impl Deref for GatewayParts {
     }
 }
 
+impl FromRef<GatewayState> for ApiState {
+    fn from_ref(state: &GatewayState) -> Self {
+        state.api.clone()
+    }
+}
+
 impl FromRef<GatewayState> for Authenticator {
     fn from_ref(state: &GatewayState) -> Self {
         state.authenticator.clone()

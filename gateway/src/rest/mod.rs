@@ -1,8 +1,7 @@
 //! The gateway's own REST API under `/v1/`, and the OpenAPI document of all services.
 //!
 //! A capability is a module with an entry in `CAPABILITIES`. Its [`Endpoints`] give both the routes
-//! and the OpenAPI document; its handlers take a `RestRequest`, which is authenticated and
-//! rate-limited, and fail with an [`Error`], which becomes problem details.
+//! and the OpenAPI document; [`platform_http::endpoint`] says how a route is declared.
 
 mod agents;
 mod board;
@@ -55,7 +54,8 @@ pub(crate) fn router(
     services: Endpoints<()>,
     agents: Option<AgentService>,
 ) -> Router {
-    let Endpoints { router, operations, schemas, .. } = endpoints().with_state(api).merge(services);
+    let all = endpoints().with_state(api).merge(services.with_state(()));
+    let Endpoints { router, operations, schemas, .. } = all;
     router
         .route_layer(Extension(Announcer::new(chat.clone())))
         .route_layer(Extension(agents))

@@ -1,76 +1,62 @@
 //! Endpoints of pinned notes: `/v1/rooms/{room}/notes`.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
+use axum::extract::State;
 use platform_http::{
-    Error,
-    rest::{Endpoints, Operation, PathParameters},
+    ApiState, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use proto::id::RoomName;
+use platform_protojson::{ProtoJson, pb};
+use proto::{error::ErrorCode, id::RoomName};
 use state_machine::notes::{self, Action, Command, Note, Notes};
 
-use super::request::RestRequest;
 use crate::GatewayState;
 
 const ALL: &str = "/v1/rooms/{room}/notes";
 const ONE: &str = "/v1/rooms/{room}/notes/{id}";
 
-const LIST: Operation = Operation::new(
-    ("GET", ALL),
-    None,
-    "Notes",
-    "Lists the pinned notes of a room. Needs a token with roomJoin or roomAdmin for the room.",
-);
-const PIN: Operation = Operation::new(
-    ("PUT", ONE),
-    Some("NoteSpec"),
-    "Note",
-    "Pins a note to an open room, or replaces its text. Needs roomAdmin for the room.",
-);
-const UNPIN: Operation = Operation::new(
-    ("DELETE", ONE),
-    None,
-    "Note",
-    "Unpins a note and returns it. Needs roomAdmin for the room.",
-);
+const LIST: Endpoint<ApiCaller> =
+    Endpoint::get(ALL, ApiCaller::ROOM_ACCESS, "Lists the pinned notes of a room.");
+const PIN: Endpoint<ApiCaller> =
+    Endpoint::put(ONE, ApiCaller::ROOM_ADMIN, "Pins a note to an open room, or replaces its text.")
+        .errors(&[ErrorCode::RoomNotFound, ErrorCode::FieldLength, ErrorCode::TooMany]);
+const UNPIN: Endpoint<ApiCaller> =
+    Endpoint::delete(ONE, ApiCaller::ROOM_ADMIN, "Unpins a note and returns it.")
+        .errors(&[ErrorCode::RoomNotFound, ErrorCode::NotFound]);
 
 pub(super) fn endpoints(endpoints: Endpoints<GatewayState>) -> Endpoints<GatewayState> {
-    endpoints.route(LIST, list).route(PIN, pin).route(UNPIN, unpin)
+    endpoints.serve(LIST, list).serve(PIN, pin).serve(UNPIN, unpin)
 }
 
 async fn list(
-    State(api): State<GatewayState>,
+    State(api): State<ApiState>,
     PathParameters(room): PathParameters<RoomName>,
-    request: RestRequest,
-) -> Result<Json<pb::Notes>, Error> {
-    request.caller.require_room_access(&room)?;
+    request: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Notes>, Error> {
     api.log.linearizable().await?;
     // Catching up may have brought a revocation, together with notes that came after it.
     api.authenticator.check_not_revoked(&request.caller)?;
     let notes = api.log.read(move |rows| notes::of_room(rows, &room)).await?;
-    Ok(Json(pb::Notes { notes: notes.into_iter().map(to_wire).collect() }))
+    Ok(ProtoJson(pb::Notes { notes: notes.into_iter().map(to_wire).collect() }))
 }
 
 async fn pin(
-    State(api): State<GatewayState>,
+    State(api): State<ApiState>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
-) -> Result<Json<pb::Note>, Error> {
-    request.caller.require_room_admin(&room)?;
+    request: ApiRequest<ApiCaller, ProtoJson<pb::NoteSpec>>,
+) -> Result<ProtoJson<pb::Note>, Error> {
     let pb::NoteSpec { text } = request.body()?;
     let author = request.caller.identity.as_ref().map(ToString::to_string).unwrap_or_default();
     let command = Command { room, id, action: Action::Pin { text, author } };
-    Ok(Json(to_wire(api.submit::<Notes>(&command).await?)))
+    Ok(ProtoJson(to_wire(api.submit::<Notes>(&command).await?)))
 }
 
 async fn unpin(
-    State(api): State<GatewayState>,
+    State(api): State<ApiState>,
     PathParameters((room, id)): PathParameters<(RoomName, String)>,
-    request: RestRequest,
-) -> Result<Json<pb::Note>, Error> {
-    request.caller.require_room_admin(&room)?;
+    _: ApiRequest<ApiCaller>,
+) -> Result<ProtoJson<pb::Note>, Error> {
     let command = Command { room, id, action: Action::Unpin };
-    Ok(Json(to_wire(api.submit::<Notes>(&command).await?)))
+    Ok(ProtoJson(to_wire(api.submit::<Notes>(&command).await?)))
 }
 
 fn to_wire(Note { id, text, author, updated_at }: Note) -> pb::Note {

@@ -8,7 +8,7 @@ use axum::{
     response::Response,
 };
 use media_model::{FieldError, json};
-use platform_http::{Caller, Error, LowerRole};
+use platform_http::{Caller, Error, LowerRole, endpoint};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
@@ -32,12 +32,30 @@ pub struct LibraryCaller {
 }
 
 impl LibraryCaller {
+    /// Any valid token. Routes add [`endpoint::Right::and_in_handler`] to it.
+    pub const TOKEN: endpoint::Right<Self> = endpoint::Right::new("a token", |_, _| Ok(()));
+    /// See [`Right::Read`].
+    pub const READ: endpoint::Right<Self> =
+        endpoint::Right::new("library: read", |caller, _| caller.require(Right::Read).map(drop));
+    /// See [`Right::Write`].
+    pub const WRITE: endpoint::Right<Self> =
+        endpoint::Right::new("library: write", |caller, _| caller.require(Right::Write).map(drop));
+    /// See [`Right::Admin`].
+    pub const ADMIN: endpoint::Right<Self> =
+        endpoint::Right::new("library: admin", |caller, _| caller.require(Right::Admin).map(drop));
+
     fn new(context: &MediaContext, caller: &Caller) -> Result<Self, Error> {
         let claim = caller.token.other.get("library").unwrap_or(&Value::Null);
         let claimed: Option<Right> =
             json::read(claim).map_err(|error| invalid(error.within("the token's library")))?;
         let right = caller.require_node_admin().map_or(claimed, |()| Some(Right::Admin));
         Ok(Self { scope: context.scope(&caller.key), right })
+    }
+
+    /// Its scope, for a route whose declared right is all that it needs.
+    #[must_use]
+    pub const fn scope(&self) -> &Scope {
+        &self.scope
     }
 
     /// Its scope, if it has the right. Operators have every right.

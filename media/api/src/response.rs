@@ -5,11 +5,6 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
-use schemars::{
-    Schema, SchemaGenerator,
-    generate::SchemaSettings,
-    transform::{RecursiveTransform, ReplaceBoolSchemas},
-};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -46,51 +41,6 @@ fn mask_urls(value: &mut Value) {
 /// 201 with a body.
 pub fn created(body: &impl Serialize) -> Response {
     (StatusCode::CREATED, Json(body)).into_response()
-}
-
-/// The generator that [`schemas!`](crate::schemas) uses.
-#[must_use]
-pub fn schema_generator() -> SchemaGenerator {
-    let mut settings = SchemaSettings::draft2020_12();
-    settings.definitions_path = "/components/schemas".into();
-
-    // Generators of clients refuse `true` as the schema that allows everything.
-    let mut as_objects = ReplaceBoolSchemas::default();
-    as_objects.skip_additional_properties = true;
-    let settings = settings.with_transform(as_objects);
-    settings.with_transform(RecursiveTransform(constants_as_enum)).into_generator()
-}
-
-/// Each documented variant is a `const` in a `oneOf`, of which generated clients read only the
-/// first. They become one `enum`, with their meanings in its description.
-fn constants_as_enum(schema: &mut Schema) {
-    let Some(Value::Array(variants)) = schema.get_mut("oneOf") else { return };
-    let constants: Vec<Value> = variants
-        .extract_if(.., |variant| variant.get("const").is_some_and(Value::is_string))
-        .collect();
-    if constants.is_empty() {
-        return;
-    }
-
-    let text = |variant: &Value, key: &str| {
-        variant.get(key).and_then(Value::as_str).unwrap_or_default().to_owned()
-    };
-    let names: Vec<String> = constants.iter().map(|variant| text(variant, "const")).collect();
-    let meaning =
-        |variant| format!("\n- `{}`: {}", text(variant, "const"), text(variant, "description"));
-    let meanings: String = constants.iter().map(meaning).collect();
-    if !variants.is_empty() {
-        let merged =
-            serde_json::json!({ "type": "string", "enum": names, "description": meanings });
-        variants.insert(0, merged);
-        return;
-    }
-
-    let description = text(schema.as_value(), "description") + "\n" + &meanings;
-    schema.remove("oneOf");
-    schema.insert("type".to_owned(), "string".into());
-    schema.insert("enum".to_owned(), names.into());
-    schema.insert("description".to_owned(), description.into());
 }
 
 /// The argument of [`Endpoints::with_schemas`](crate::Endpoints::with_schemas) for these types and

@@ -4,8 +4,9 @@
 //! It listens on no port and knows no product. A service returns [`rest::Endpoints`], and the
 //! gateway serves them.
 //!
-//! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`error`]
-//! errors in each protocol's form; [`rest`] routes and requests; [`json`] lenient reading;
+//! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`endpoint`]
+//! how a route is declared; [`error`] errors in each protocol's form; [`rest`] the routes of a
+//! service, and the reading of requests; [`json`] lenient reading;
 //! [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`] serving
 //! under a path; [`handoff`] connections from other listeners; [`files`] hot files;
 //! [`LowerRole`] whose answers hold no secrets.
@@ -32,5 +33,6 @@ pub use self::{
     clock::Clock,
     error::Error,
     lower_role::LowerRole,
+    rest::endpoint,
     state::{ApiParts, ApiState, overloaded},
 };

@@ -3,11 +3,14 @@
 //! It is apart from `platform-http`, so that a change of the schema recompiles only the services
 //! whose bodies it describes.
 //!
-//! Codemap: [`pb`] the messages; [`message`] reads them from requests; [`normalise`] mends lenient
-//! JSON and names what is wrong with it.
+//! Codemap: [`pb`] the messages; [`ProtoJson`] one as the body of an endpoint; [`message`] reads
+//! them from fields; [`normalise`] mends lenient JSON and names what is wrong with it.
 
+mod body;
 pub mod message;
 pub mod normalise;
 
 /// Types generated from the schema.
 pub use im_schema as pb;
+
+pub use self::body::ProtoJson;

@@ -51,13 +51,30 @@ pub fn parse<T: DeserializeOwned>(name: &str, fields: Map<String, Value>) -> Res
 /// As [`parse`].
 pub fn parse_over<T: pb::Json + DeserializeOwned>(
     present: &T,
-    mut fields: Map<String, Value>,
+    fields: Map<String, Value>,
 ) -> Result<T, Error> {
-    // First alone, because a misspelt key is noticed only while its field is absent.
-    normalise::normalise_fields(T::NAME, &mut fields, Transport::Rest).map_err(Error::Field)?;
+    normalise::typed(normalised_over(T::NAME, present.to_bytes(), fields)?).map_err(Error::Field)
+}
 
-    let present = present.to_bytes().and_then(|json| serde_json::from_slice(&json));
+/// The fields of the message `name`, in the form that its type takes.
+pub(crate) fn normalised(
+    name: &str,
+    mut fields: Map<String, Value>,
+) -> Result<Map<String, Value>, Error> {
+    normalise::normalise_fields(name, &mut fields, Transport::Rest).map_err(Error::Field)?;
+    Ok(fields)
+}
+
+/// The same, laid over those of an encoded message.
+pub(crate) fn normalised_over(
+    name: &str,
+    present: serde_json::Result<Vec<u8>>,
+    fields: Map<String, Value>,
+) -> Result<Map<String, Value>, Error> {
+    // First alone, because a misspelt key is noticed only while its field is absent.
+    let fields = normalised(name, fields)?;
+    let present = present.and_then(|json| serde_json::from_slice(&json));
     let mut whole: Map<String, Value> = present.map_err(|_| Error::Internal)?;
     whole.extend(fields);
-    normalise::typed(whole).map_err(Error::Field)
+    Ok(whole)
 }

@@ -47,6 +47,7 @@ export interface ApiResponse {
 interface OperationObject {
   operationId: string;
   summary?: string;
+  description?: string;
   tags?: string[];
   deprecated?: boolean;
   security?: object[];

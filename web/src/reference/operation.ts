@@ -23,6 +23,7 @@ export function operationDetails(operation: Operation, schemas: SchemaView, orig
     "div",
     {},
     prose(deprecated ? "This path is deprecated. It keeps working, but the operation has a newer one." : undefined),
+    prose(operation.description),
     prose(needsToken(operation) ? undefined : "A token is optional."),
     h("pre", {}, h("code", { text: curlCommand(operation, origin) })),
   );

@@ -11,25 +11,31 @@ use im_server::rest::{
     routes::{Acting, ROUTES},
 };
 use platform_http::{
+    endpoint::{Anonymous, Content, Endpoint, OperationSpec},
     path_prefix,
-    rest::{Operation, Schemas, encode, respond},
+    rest::{Schemas, encode, respond},
 };
 use serde_json::{Map, Value, json};
 
 use self::operation_id::operation_id;
 use crate::route_aliases::ROUTE_ALIASES;
 
+mod declared;
 mod operation_id;
 mod summaries;
 #[cfg(test)]
 mod tests;
 mod tus;
 
+const DOCUMENT: Endpoint<Anonymous> =
+    Endpoint::get("/v1/openapi.json", Anonymous::PUBLIC, "Returns this document.")
+        .returns(Content::json::<Map<String, Value>>());
+
 /// Serves the document of chat and of `operations`.
-pub(super) fn router(operations: Vec<Operation>, schemas: Vec<Schemas>) -> Router {
+pub(super) fn router(operations: Vec<OperationSpec>, schemas: Vec<Schemas>) -> Router {
     let text = Arc::new(LazyLock::new(move || encode(&document(&operations, &schemas))));
     let serve = move || async move { respond((**text).clone().map(with_server)) };
-    Router::new().route("/v1/openapi.json", get(serve))
+    Router::new().route(DOCUMENT.operation.path, get(serve))
 }
 
 /// Without `servers`, the paths of a document begin at the host's root.
@@ -42,7 +48,7 @@ fn with_server(document: Bytes) -> Bytes {
     [format!(r#"{{"servers":{servers},"#).as_bytes(), members].concat().into()
 }
 
-fn document(operations: &[Operation], more: &[Schemas]) -> Value {
+fn document(operations: &[OperationSpec], more: &[Schemas]) -> Value {
     let mut paths = Map::new();
     let mut add = |method: &str, path: &str, mut operation: Value| {
         if let Value::Object(operation) = &mut operation {
@@ -67,17 +73,20 @@ fn document(operations: &[Operation], more: &[Schemas]) -> Value {
         let mut operation = operation(route.path, summaries::of(route), parameters, route.answer);
         let has_body = matches!(route.method, "POST" | "PUT" | "PATCH");
         if has_body && let Value::Object(operation) = &mut operation {
-            operation.insert("requestBody".to_owned(), body(route.request, false));
+            operation.insert("requestBody".to_owned(), optional_body(route.request));
         }
         add(route.method, route.path, operation);
     }
-    for extra in rest::OPERATIONS.into_iter().flatten().chain(operations) {
-        add(extra.method, extra.path, extra_operation(extra));
-        for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == extra.path) {
-            add(extra.method, path, deprecated(extra_operation(&Operation { path, ..*extra })));
+
+    let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
+    let of_chat = rest::OPERATIONS.into_iter().flatten().copied().map(OperationSpec::from);
+    for spec in of_chat.chain(operations.iter().copied()).chain([DOCUMENT.operation]) {
+        add(spec.method, spec.path, declared::describe(&spec, &mut schemas));
+        for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == spec.path) {
+            let alias = declared::describe(&OperationSpec { path, ..spec }, &mut schemas);
+            add(spec.method, path, deprecated(alias));
         }
     }
-    let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
     schemas.extend(more.iter().flat_map(|make| make()));
     if let Some(Value::Object(members)) =
         schemas.get_mut("Problem").and_then(|problem| problem.get_mut("properties"))
@@ -121,56 +130,6 @@ fn describe_problem(members: &mut Map<String, Value>) {
     members.insert("known_as".to_owned(), known_as);
 }
 
-/// A route that is in no table.
-fn extra_operation(extra: &Operation) -> Value {
-    let mut parameters = path_parameters(extra.path);
-    let text = |name: &&str| parameter(name, "query", false, &json!({ "type": "string" }));
-    parameters.extend(extra.query.iter().map(text));
-    for (name, value) in extra.headers {
-        let schema = json!({ "type": "string", "enum": [value] });
-        parameters.push(parameter(name, "header", true, &schema));
-    }
-    if extra.keyed {
-        parameters.push(key_parameter());
-    }
-    let mut operation = operation(extra.path, extra.summary, parameters, extra.answer);
-    if let Value::Object(operation) = &mut operation {
-        if extra.request == Operation::FILE {
-            operation.insert("requestBody".to_owned(), bytes_body("application/octet-stream"));
-        } else if let Some(request) = extra.request {
-            operation.insert("requestBody".to_owned(), body(request, true));
-        }
-        if extra.created
-            && let Some(Value::Object(responses)) = operation.get_mut("responses")
-            && let Some(done) = responses.remove("200")
-        {
-            // Some answer 202 while they work on, which a client must not read as the default.
-            responses.insert("2XX".to_owned(), done.clone());
-            responses.insert("201".to_owned(), done);
-        }
-        if extra.answer.is_empty()
-            && let Some(Value::Object(responses)) = operation.get_mut("responses")
-            && responses.remove("200").is_some()
-        {
-            responses.insert("2XX".to_owned(), json!({ "description": "Done." }));
-        }
-        if !extra.secured {
-            operation.insert("security".to_owned(), json!([{}, { "bearer": [] }]));
-        }
-        tus::describe(extra, operation);
-    }
-
-    // Generated clients know the answer by its released name, so the new field stands beside that.
-    if extra.query.contains(&"erase")
-        && let Some(Value::Object(schema)) =
-            operation.pointer_mut("/responses/200/content/application~1json/schema")
-    {
-        let deletion = json!([{ "$ref": "#/components/schemas/AccountDeletion" }]);
-        schema.insert("allOf".to_owned(), deletion);
-    }
-    operation
-}
-
 fn deprecated(mut operation: Value) -> Value {
     if let Value::Object(operation) = &mut operation {
         operation.insert("deprecated".to_owned(), true.into());
@@ -179,10 +138,9 @@ fn deprecated(mut operation: Value) -> Value {
 }
 
 fn operation(path: &str, summary: &str, parameters: Vec<Value>, answer: &str) -> Value {
-    let tag = path.split('/').nth(2).unwrap_or_default();
     let schema = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
     json!({
-        "tags": [tag],
+        "tags": [tag(path)],
         "summary": summary,
         "parameters": parameters,
         "responses": {
@@ -190,17 +148,29 @@ fn operation(path: &str, summary: &str, parameters: Vec<Value>, answer: &str) ->
                 "description": "Done.",
                 "content": { "application/json": { "schema": schema(answer) } },
             },
-            "default": {
-                "description": "Refused. `code` says why, `retry` when to try again.",
-                "content": { "application/problem+json": { "schema": schema("Problem") } },
-            },
+            "default": refusal(),
         },
     })
 }
 
-fn body(request: &str, required: bool) -> Value {
+/// The first segment of a path, after its version.
+fn tag(path: &str) -> &str {
+    // Generated clients have modules named after the released tags of `/embed`, which skip it.
+    let rest = path.strip_prefix("/v1/").or_else(|| path.strip_prefix("/embed/"));
+    rest.unwrap_or(path).split('/').find(|segment| !segment.is_empty()).unwrap_or_default()
+}
+
+fn refusal() -> Value {
+    let schema = json!({ "$ref": "#/components/schemas/Problem" });
+    json!({
+        "description": "Refused. `code` says why, `retry` when to try again.",
+        "content": { "application/problem+json": { "schema": schema } },
+    })
+}
+
+fn optional_body(request: &str) -> Value {
     let schema = json!({ "$ref": format!("#/components/schemas/{request}") });
-    json!({ "required": required, "content": { "application/json": { "schema": schema } } })
+    json!({ "required": false, "content": { "application/json": { "schema": schema } } })
 }
 
 fn bytes_body(content_type: &str) -> Value {

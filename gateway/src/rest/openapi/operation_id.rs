@@ -106,5 +106,5 @@ fn capitalized(segment: &str) -> String {
         let first = letters.next().map(|first| first.to_ascii_uppercase());
         first.into_iter().chain(letters).collect::<String>()
     };
-    segment.split('-').map(word).collect()
+    segment.split(['-', '.']).map(word).collect()
 }

@@ -69,3 +69,18 @@ fn an_operation_is_named_by_what_it_does_to_which_thing() {
         assert_eq!(operation_id(method, path), name);
     }
 }
+
+#[test]
+fn an_operation_has_the_bodies_of_its_handler_and_its_right_and_errors() {
+    let document = document(&endpoints().operations, &[]);
+    let pin = &document["paths"]["/v1/rooms/{room}/notes/{id}"]["put"];
+    let schema = |body: &Value| body["content"]["application/json"]["schema"]["$ref"].clone();
+    assert_eq!(schema(&pin["requestBody"]), "#/components/schemas/NoteSpec");
+    assert_eq!(schema(&pin["responses"]["200"]), "#/components/schemas/Note");
+    assert_eq!(pin["x-right"][0], "roomAdmin for the room");
+    assert_eq!(pin["x-errors"][0]["code"], 2001);
+    assert_eq!(
+        pin["description"],
+        "Needs roomAdmin for the room. Its errors include RoomNotFound, FieldLength, TooMany."
+    );
+}

@@ -2,12 +2,12 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{Operation, bytes_body, described, parameter};
+use super::{OperationSpec, bytes_body, described, parameter};
 
 const CHUNK_TYPE: &str = "application/offset+octet-stream";
 
 /// Adds what tus prescribes for the method to the description of a route that speaks it.
-pub(super) fn describe(route: &Operation, operation: &mut Map<String, Value>) {
+pub(super) fn describe(route: &OperationSpec, operation: &mut Map<String, Value>) {
     if !route.headers.iter().any(|(name, _)| *name == "Tus-Resumable") {
         return;
     }

@@ -1,16 +1,16 @@
 //! Search of people by name.
 
-use axum::{Json, extract::State};
-use im_core::wire::pb;
+use axum::extract::State;
 use platform_http::{
     Error,
-    rest::{Endpoints, Operation},
+    endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use platform_protojson::{ProtoJson, pb};
 use proto::im::{Profile, UserId};
 use state_chat::{PeopleSearch, folded, without_marks};
 use tokio::time::Instant;
 
-use super::{ChatRestRequest, service::acting_user};
+use super::ChatCaller;
 use crate::Chat;
 
 /// Most searches of a user in a minute on one node. Each may read thousands of rows.
@@ -21,26 +21,23 @@ const WORDS_BYTES_MAX: usize = 256;
 /// What cursors are sealed for.
 const CURSOR: &str = "people cursor";
 
-const SEARCH: Operation = Operation {
-    query: &["words", "after", "as"],
-    ..Operation::new(
-        ("GET", "/v1/people"),
-        None,
-        "FoundPeople",
-        "Finds the user's contacts, and others who may be found, by the words of their names.",
-    )
-};
+const SEARCH: Endpoint<ChatCaller> = Endpoint::get(
+    "/v1/people",
+    ChatCaller::USER,
+    "Finds the user's contacts, and others who may be found, by the words of their names.",
+)
+.query(&["words", "after", "as"]);
 
 pub(super) fn endpoints() -> Endpoints<Chat> {
-    Endpoints::default().route(SEARCH, search)
+    Endpoints::default().serve(SEARCH, search)
 }
 
 async fn search(
     State(chat): State<Chat>,
-    request: ChatRestRequest,
-) -> Result<Json<pb::FoundPeople>, Error> {
-    let viewer = acting_user(&request.caller)?;
-    let mut query = request.query(SEARCH.query)?;
+    request: ApiRequest<ChatCaller>,
+) -> Result<ProtoJson<pb::FoundPeople>, Error> {
+    let viewer = request.caller.acting_user()?;
+    let mut query = request.query()?;
     let words = query.remove("words").unwrap_or_default();
     if words.len() > WORDS_BYTES_MAX || without_marks(&folded(&words)).trim().is_empty() {
         let cause = format!("this must have a word, and at most {WORDS_BYTES_MAX} bytes");
@@ -58,7 +55,7 @@ async fn search(
         pb::FoundPerson { user: user.to_string(), name, avatar }
     };
     let next = found.next.map_or_else(|| Ok(String::new()), |next| seal_cursor(&chat, &next))?;
-    Ok(Json(pb::FoundPeople { people: found.people.into_iter().map(person).collect(), next }))
+    Ok(ProtoJson(pb::FoundPeople { people: found.people.into_iter().map(person).collect(), next }))
 }
 
 /// A cursor is the id of any account, also of one that must not be found.

@@ -9,14 +9,18 @@ use axum::{
 use im_core::wire::{normalise, pb};
 use platform_http::{
     Error, client_address,
+    endpoint::Right,
+    idempotency::Name,
     rest::{encode, idempotency_key, object, query_of},
 };
+use proto::im::UserId;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::{
     handle::{ChatCaller, caller},
     repetition::Repetition,
+    service::acting_user,
 };
 use crate::{
     Chat,
@@ -112,7 +116,7 @@ impl ChatRestRequest {
     /// # Errors
     /// The key is empty or too long.
     pub fn idempotency_key(&self) -> Result<Option<[u8; 32]>, Error> {
-        idempotency_key(&self.caller.name(), &self.parts.headers)
+        self.caller.idempotency_key(&self.parts)
     }
 
     pub(super) fn repetition<'a>(&self, chat: &'a Chat) -> Result<Repetition<'a>, Error> {
@@ -133,7 +137,34 @@ where
     }
 }
 
-/// For handlers that read the body themselves.
+impl ChatCaller {
+    /// Any user or back end. Most routes add [`Right::and_in_handler`] to it.
+    pub const TOKEN: Right<Self> = Right::new("the token of a user or a back end", |_, _| Ok(()));
+    /// A user acts, whom [`Self::acting_user`] returns.
+    pub const USER: Right<Self> =
+        Right::new("a user's token, or a back end's with the parameter as", |caller, _| {
+            caller.acting_user().map(drop)
+        });
+    /// Back ends and administrators.
+    pub const BACKEND: Right<Self> = Right::new("imAdmin", |caller, _| caller.backend_only());
+
+    /// The user of the token, or the one whom a back end names.
+    ///
+    /// # Errors
+    /// A back end names none.
+    pub fn acting_user(&self) -> Result<UserId, Error> {
+        acting_user(self)
+    }
+
+    /// A digest of the caller and its `Idempotency-Key`, if it sent one.
+    ///
+    /// # Errors
+    /// The key is empty or too long.
+    pub fn idempotency_key(&self, parts: &Parts) -> Result<Option<Name>, Error> {
+        idempotency_key(&self.name(), &parts.headers)
+    }
+}
+
 impl<S: Send + Sync> FromRequestParts<S> for ChatCaller
 where
     Chat: FromRef<S>,

@@ -1,18 +1,32 @@
 //! `/v1/categories`: reading and editing the tree of categories.
 
-use axum::{extract::State, response::Response};
+use axum::{Json, extract::State};
 use media_api::{
-    Endpoints, Error, LibraryRequest, Operation, PathParameters, Right, created, json, schemas,
+    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+    LibraryRequestExt as _, PathParameters, Reply,
 };
+use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::conditional::{patch, required_version, tagged};
+use super::conditional::{patch, required_version, with_version};
 use crate::{AssetCategory, Library, details};
 
 const ALL: &str = "/v1/categories";
 const ONE: &str = "/v1/categories/{id}";
 const ID_BYTES_MAX: usize = 64;
+
+const LIST: Endpoint<LibraryCaller> = Endpoint::get(ALL, LibraryCaller::READ, "All categories.");
+const CREATE: Endpoint<LibraryCaller> =
+    Endpoint::post(ALL, LibraryCaller::ADMIN, "Creates a category.").idempotency_key();
+const GET: Endpoint<LibraryCaller> =
+    Endpoint::get(ONE, LibraryCaller::READ, "A category.").errors(&[ErrorCode::CategoryNotFound]);
+const EDIT: Endpoint<LibraryCaller> =
+    Endpoint::patch(ONE, LibraryCaller::ADMIN, "Renames or moves a category.")
+        .errors(&[ErrorCode::CategoryNotFound]);
+const DELETE: Endpoint<LibraryCaller> =
+    Endpoint::delete(ONE, LibraryCaller::ADMIN, "Deletes an empty category.")
+        .errors(&[ErrorCode::CategoryNotFound]);
 
 /// All categories.
 #[derive(Serialize, JsonSchema)]
@@ -44,68 +58,68 @@ struct AssetCategoryEdit {
 }
 
 pub(super) fn endpoints() -> Endpoints<Library> {
-    let one = |route, request, summary| Operation::new(route, request, "AssetCategory", summary);
-    let post = one(("POST", ALL), Some("NewAssetCategory"), "Creates a category.");
     Endpoints::default()
-        .route(Operation::new(("GET", ALL), None, "AssetCategoryList", "All categories."), list)
-        .route(Operation { keyed: true, created: true, ..post }, create)
-        .route(one(("GET", ONE), None, "A category."), get)
-        .route(one(("PATCH", ONE), Some("AssetCategoryEdit"), "Renames or moves a category."), edit)
-        .route(one(("DELETE", ONE), None, "Deletes an empty category."), delete)
-        .with_schemas(schemas!(AssetCategoryList, NewAssetCategory, AssetCategoryEdit))
+        .serve(LIST, list)
+        .serve(CREATE, create)
+        .serve(GET, get)
+        .serve(EDIT, edit)
+        .serve(DELETE, delete)
 }
 
-async fn list(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
-    let categories = library.categories(request.caller.require(Right::Read)?).await?;
-    Ok(json(&AssetCategoryList { categories }))
+async fn list(
+    State(library): State<Library>,
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<AssetCategoryList>, Error> {
+    let categories = library.categories(request.caller.scope()).await?;
+    Ok(Json(AssetCategoryList { categories }))
 }
 
 async fn create(
     State(library): State<Library>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
-    let new: NewAssetCategory = request.body()?;
+    request: ApiRequest<LibraryCaller, LibraryJson<NewAssetCategory>>,
+) -> Result<Reply<Created<Json<AssetCategory>>>, Error> {
+    let scope = request.caller.scope();
+    let new = request.body()?;
     let id = new.id.map_or_else(|| request.new_id("CA"), checked_id)?;
     let parent = new.parent.as_deref().and_then(details::reference);
     let category = library.put_category(scope, &id, &new.name, parent, None).await?;
-    Ok(tagged(category.version, created(&category)))
+    Ok(with_version(category.version, Created(Json(category))))
 }
 
 async fn get(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let category = library.category(request.caller.require(Right::Read)?, &id).await?;
-    Ok(tagged(category.version, json(&category)))
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Reply<Json<AssetCategory>>, Error> {
+    let category = library.category(request.caller.scope(), &id).await?;
+    Ok(with_version(category.version, Json(category)))
 }
 
 async fn edit(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
-    let edit: AssetCategoryEdit = patch(request.fields)?;
+    request: ApiRequest<LibraryCaller, LibraryJson<AssetCategoryEdit>>,
+) -> Result<Reply<Json<AssetCategory>>, Error> {
+    let scope = request.caller.scope();
+    let edit: AssetCategoryEdit = patch(request.fields.into())?;
     let old = library.category(scope, &id).await?;
     required_version(&request.parts.headers, old.version)?;
     let name = edit.name.unwrap_or(old.name);
     let parent = edit.parent.map_or(old.parent, |parent| details::reference(&parent));
     let category = library.put_category(scope, &id, &name, parent, Some(old.version)).await?;
-    Ok(tagged(category.version, json(&category)))
+    Ok(with_version(category.version, Json(category)))
 }
 
 async fn delete(
     State(library): State<Library>,
     PathParameters(id): PathParameters<String>,
-    request: LibraryRequest,
-) -> Result<Response, Error> {
-    let scope = request.caller.require(Right::Admin)?;
+    request: ApiRequest<LibraryCaller>,
+) -> Result<Json<AssetCategory>, Error> {
+    let scope = request.caller.scope();
     let category = library.category(scope, &id).await?;
     let version = required_version(&request.parts.headers, category.version)?;
     library.delete_category(scope, &id, version).await?;
-    Ok(json(&category))
+    Ok(Json(category))
 }
 
 fn checked_id(id: String) -> Result<String, Error> {

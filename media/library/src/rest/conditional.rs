@@ -6,6 +6,7 @@ use axum::{
 };
 use media_api::{Error, invalid};
 use media_model::json::{self, is_same_name};
+use platform_http::endpoint::{Reply, ResponseBody};
 use proto::error::ErrorCode;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -13,6 +14,11 @@ use serde_json::{Value, json};
 /// A response with a version as its entity tag.
 pub(super) fn tagged(version: u64, response: Response) -> Response {
     ([(header::ETAG, format!("\"{version}\""))], response).into_response()
+}
+
+/// The same for a typed endpoint.
+pub(super) fn with_version<R: ResponseBody>(version: u64, body: R) -> Reply<R> {
+    Reply::new(body).with([(header::ETAG, format!("\"{version}\""))])
 }
 
 /// The version that a change must still find, if the request has an `If-Match`.

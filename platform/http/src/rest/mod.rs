@@ -7,7 +7,7 @@
 mod body;
 mod body_copy;
 mod decision;
-mod endpoints;
+pub mod endpoint;
 mod query;
 mod request;
 mod response;
@@ -15,7 +15,7 @@ mod response;
 pub use self::{
     body_copy::BodyCopy,
     decision::Decision,
-    endpoints::{Endpoints, Operation, Schemas, UploadPath, method_filter},
+    endpoint::{Endpoints, Operation, Schemas, UploadPath, method_filter},
     query::{pairs, query_of},
     request::{
         PathParameters, RateLimit, admit, admit_key, admit_within, idempotency_key, object,

@@ -2,13 +2,13 @@
 
 use std::{fmt, sync::Arc};
 
-use axum::{
-    Router,
-    handler::Handler,
-    http::{HeaderMap, Method},
-    routing::{MethodFilter, on},
-};
+use axum::{Router, http::HeaderMap, routing::on};
 use serde_json::{Map, Value};
+
+use super::{
+    Anonymous, Content, Endpoint, OperationSpec, RightSpec,
+    handler::{Handler, UnboundRoute, method_filter, mount},
+};
 
 /// Makes JSON schemas by name.
 pub type Schemas = fn() -> Map<String, Value>;
@@ -19,20 +19,50 @@ pub struct Endpoints<S> {
     /// The handlers.
     pub router: Router<S>,
     /// Their descriptions.
-    pub operations: Vec<Operation>,
+    pub operations: Vec<OperationSpec>,
     /// The schemas of their bodies that are no messages of the chat schema.
     pub schemas: Vec<Schemas>,
     /// The paths that take uploads.
     pub uploads: Vec<UploadPath>,
+    /// The routes that enter `router` when they get their state.
+    unbound: Vec<UnboundRoute<S>>,
 }
 
 impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
-    /// Serves an operation and documents it.
+    /// Serves a route and documents it.
     #[must_use]
-    pub fn route<T: 'static>(mut self, operation: Operation, handler: impl Handler<T, S>) -> Self {
+    pub fn serve<C, Signature>(
+        self,
+        endpoint: Endpoint<C>,
+        handler: impl Handler<S, C, Signature>,
+    ) -> Self {
+        self.with_route(handler.erase(endpoint))
+    }
+
+    fn with_route(mut self, route: UnboundRoute<S>) -> Self {
+        self.operations.push(route.operation);
+        self.unbound.push(route);
+        self
+    }
+
+    /// Documents a route that another router serves, because it speaks a protocol that is not ours.
+    /// Nothing here checks its right, so the caller is `Anonymous`.
+    #[must_use]
+    pub fn describe(mut self, endpoint: Endpoint<Anonymous>) -> Self {
+        self.operations.push(endpoint.operation);
+        self
+    }
+
+    /// Serves an operation whose types and right are not declared, and documents it.
+    #[must_use]
+    pub fn route<T: 'static>(
+        mut self,
+        operation: Operation,
+        handler: impl axum::handler::Handler<T, S>,
+    ) -> Self {
         self.router =
             self.router.route(operation.path, on(method_filter(operation.method), handler));
-        self.operations.push(operation);
+        self.operations.push(operation.into());
         self
     }
 
@@ -59,8 +89,13 @@ impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
     /// Provides the state of the handlers.
     #[must_use]
     pub fn with_state(self, state: S) -> Endpoints<()> {
-        let Self { router, operations, schemas, uploads } = self;
-        Endpoints { router: router.with_state(state), operations, schemas, uploads }
+        let Self { router, operations, schemas, uploads, unbound } = self;
+        let mut router = router.with_state(state.clone());
+        for route in unbound {
+            let operation = route.operation;
+            router = mount(router, &operation, route.bind(state.clone()));
+        }
+        Endpoints { router, operations, schemas, uploads, unbound: Vec::new() }
     }
 
     /// These and `other`.
@@ -69,7 +104,18 @@ impl<S: Clone + Send + Sync + 'static> Endpoints<S> {
         self.operations.extend(other.operations);
         self.schemas.extend(other.schemas);
         self.uploads.extend(other.uploads);
+        self.unbound.extend(other.unbound);
         Self { router: self.router.merge(other.router), ..self }
+    }
+}
+
+impl Endpoints<()> {
+    /// Changes the router of all routes so far: adds a layer, or routes that [`Self::describe`]
+    /// documents.
+    #[must_use]
+    pub fn map_router(self, change: impl FnOnce(Router) -> Router) -> Self {
+        let bound = self.with_state(());
+        Self { router: change(bound.router), ..bound }
     }
 }
 
@@ -80,6 +126,7 @@ impl<S: Clone + Send + Sync + 'static> Default for Endpoints<S> {
             operations: Vec::new(),
             schemas: Vec::new(),
             uploads: Vec::new(),
+            unbound: Vec::new(),
         }
     }
 }
@@ -106,12 +153,6 @@ impl fmt::Debug for UploadPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.path)
     }
-}
-
-/// A method by its name in capitals.
-pub fn method_filter(name: &str) -> MethodFilter {
-    let method = Method::try_from(name).ok();
-    method.and_then(|method| method.try_into().ok()).unwrap_or(MethodFilter::GET)
 }
 
 /// A method of a path, as OpenAPI describes it.
@@ -163,6 +204,35 @@ impl Operation {
             created,
             query: &[],
             headers: &[],
+        }
+    }
+}
+
+impl From<Operation> for OperationSpec {
+    fn from(operation: Operation) -> Self {
+        let request = match operation.request {
+            None => Content::None,
+            Some("") => Content::Bytes("application/octet-stream"),
+            Some(name) => Content::Message(name),
+        };
+        let response = match operation.answer {
+            "" => Content::None,
+            name => Content::Message(name),
+        };
+        let needs_token = operation.secured;
+        Self {
+            method: operation.method,
+            path: operation.path,
+            summary: operation.summary,
+            right: RightSpec { needs_token, before_handler: None, in_handler: None },
+            query: operation.query,
+            headers: operation.headers,
+            errors: &[],
+            request,
+            response,
+            creates: operation.created,
+            is_idempotent_by_key: operation.keyed,
+            amendment: None,
         }
     }
 }
