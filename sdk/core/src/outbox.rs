@@ -258,6 +258,7 @@ impl ChatCore {
     pub(crate) fn on_sent(&mut self, cmid: Cmid, result: RequestResult) {
         match result {
             Ok(Response::Sent(sent)) => {
+                self.requests.note_sent(&sent.conversation, cmid, sent.at);
                 self.set_outcome(cmid, Some(SendOutcome::Stored(sent.seq)));
                 self.pause(Lane::Echo(cmid), ECHO_TIMEOUT);
                 self.settle_outbox(&sent.conversation);
@@ -278,6 +279,7 @@ impl ChatCore {
 
         // A timeline shows only what is covered, so until then the outbox stands in for it.
         let Ok(cmid) = Cmid::try_from(record.cmid.as_slice()) else { return };
+        self.requests.note_sent(conversation, cmid, message.at);
         self.set_outcome(cmid, Some(SendOutcome::Stored(message.seq)));
         self.settle_outbox(conversation);
     }

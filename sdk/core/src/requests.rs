@@ -21,6 +21,8 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 pub(crate) struct RequestQueue {
     waiting: BTreeMap<RequestId, AppRequest>,
     last_id: u64,
+    /// By conversation, the time of this device's newest message. Its push may be still to come.
+    sent_at: BTreeMap<String, u64>,
 }
 
 #[derive(Debug)]
@@ -34,12 +36,38 @@ pub(crate) struct AppRequest {
     is_in_doubt: bool,
     /// The messages that must go first, by their client message ids.
     behind: Vec<Vec<u8>>,
+    /// Whether `as_of` is the client's choice, and so grows to cover the messages in `behind`.
+    covers_behind: bool,
+    /// Whether it is a hiding that came after the pin that waits, and so must undo it.
+    is_behind_pin: bool,
+}
+
+impl AppRequest {
+    fn unpins(&self, conversation: &str) -> bool {
+        unpinned_by(&self.body) == Some(conversation)
+    }
 }
 
 impl RequestQueue {
     pub(crate) const fn new_id(&mut self) -> RequestId {
         self.last_id += 1;
         RequestId(self.last_id)
+    }
+
+    /// The server has stored a message of the outbox at this time.
+    pub(crate) fn note_sent(&mut self, conversation: &str, cmid: Cmid, at: u64) {
+        self.sent_at.insert(conversation.to_owned(), at);
+        let open = self.waiting.values_mut().filter(|own| own.covers_behind);
+        for request in open.filter(|own| own.behind.iter().any(|earlier| *earlier == cmid)) {
+            request.as_of = request.as_of.max(at);
+        }
+    }
+
+    /// The user has pinned or unpinned a conversation, after all the requests that wait.
+    pub(crate) fn note_pin(&mut self, conversation: &str) {
+        for request in self.waiting.values_mut().filter(|own| own.unpins(conversation)) {
+            request.is_behind_pin = false;
+        }
     }
 }
 
@@ -53,7 +81,8 @@ impl ChatCore {
         self.request_as_of(now, key, 0, body)
     }
 
-    /// [`Self::request`] with the `as_of` of its frame.
+    /// [`Self::request`] with the `as_of` of its frame. With 0, a hiding covers the messages that
+    /// the device knows or has queued, and spares later ones.
     ///
     /// # Errors
     /// Those of [`Self::request`].
@@ -78,9 +107,55 @@ impl ChatCore {
         let id = self.requests.new_id();
         let deadline = self.timer.after(DEADLINE);
         let behind = self.outbox.undoing(&body);
-        let request = AppRequest { id, key, as_of, body, deadline, is_in_doubt: false, behind };
+        let (as_of, covers_behind) = match &body {
+            Request::ConversationHide(hide) if as_of == 0 => {
+                (self.newest_known_at(&hide.conversation), true)
+            }
+            _ => (as_of, false),
+        };
+        let is_behind_pin = unpinned_by(&body).is_some_and(|id| self.unsynced.has_pin(id));
+
+        let request = AppRequest {
+            id,
+            key,
+            as_of,
+            body,
+            deadline,
+            is_in_doubt: false,
+            behind,
+            covers_behind,
+            is_behind_pin,
+        };
         self.requests.waiting.insert(id, request);
         Ok(id)
+    }
+
+    /// The time of a conversation's newest message that the device knows; 0 if it knows none.
+    fn newest_known_at(&self, conversation: &str) -> u64 {
+        let known = self.conversations.get(conversation);
+        let active_at = known.map_or(0, |known| known.state.active_at.max(known.state.at));
+        active_at.max(self.requests.sent_at.get(conversation).copied().unwrap_or(0))
+    }
+
+    /// Whether an earlier hiding has no response yet, and would undo a pin that went now.
+    pub(crate) fn is_pin_behind_hiding(&self, conversation: &str) -> bool {
+        let in_flight = self.dispatcher.purposes().filter_map(|purpose| match purpose {
+            Purpose::App(request) => Some(request),
+            _ => None,
+        });
+        let mut unanswered = self.requests.waiting.values().chain(in_flight);
+        unanswered.any(|request| request.unpins(conversation) && !request.is_behind_pin)
+    }
+
+    /// Whether an earlier message or pin still waits that would undo a request.
+    fn must_wait(&self, request: &AppRequest) -> bool {
+        // The settings of a conversation that has not begun do not go at all.
+        let has_pin = |id| {
+            self.unsynced.has_pin(id)
+                && self.conversations.get(id).is_some_and(|known| !known.is_local)
+        };
+        request.behind.iter().any(|cmid| self.outbox.is_waiting(cmid))
+            || (request.is_behind_pin && unpinned_by(&request.body).is_some_and(has_pin))
     }
 
     pub(crate) fn dispatch_app_requests(&mut self) {
@@ -91,7 +166,7 @@ impl ChatCore {
                 self.give_up(&request, Error::Ended { reason });
             } else if self.timer.is_due(request.deadline) {
                 self.give_up(&request, Error::Unreachable);
-            } else if request.behind.iter().any(|cmid| self.outbox.is_waiting(cmid)) {
+            } else if self.must_wait(&request) {
                 // Others pass it, since a message may be stuck.
                 self.requests.waiting.insert(id, request);
             } else if !is_held && self.may_start_app_request(&request) {
@@ -138,7 +213,8 @@ impl ChatCore {
             && self.may_start(&Lane::App(request.id.0), class, Urgency::Foreground)
     }
 
-    fn start_app_request(&mut self, request: AppRequest) {
+    fn start_app_request(&mut self, mut request: AppRequest) {
+        request.is_behind_pin = false;
         if let Request::Typing(_) | Request::LiveLike(_) = request.body {
             self.link.tell(&self.timer, request.body, &mut self.out);
             self.respond(request.id, Ok(Response::Done(pb::Done {})));
@@ -179,6 +255,14 @@ fn fill_key(request: &mut Request, key: Cmid) {
         && own.is_empty()
     {
         *own = key.to_vec().into();
+    }
+}
+
+/// The conversation that a request takes off the list, which also unpins it.
+fn unpinned_by(request: &Request) -> Option<&str> {
+    match request {
+        Request::ConversationHide(hide) if !hide.keep_listed => Some(&hide.conversation),
+        _ => None,
     }
 }
 

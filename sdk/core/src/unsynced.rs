@@ -45,6 +45,12 @@ impl UnsyncedChanges {
         record.read.map(Update::read).into_iter().chain(settings).collect()
     }
 
+    /// Whether a pinning or an unpinning waits.
+    pub(crate) fn has_pin(&self, conversation: &str) -> bool {
+        let settings = self.records.get(conversation).and_then(|record| record.settings.as_ref());
+        settings.is_some_and(|settings| settings.pinned.is_some())
+    }
+
     pub(crate) fn has_thread_reads(&self, conversation: &str) -> bool {
         self.records.get(conversation).is_some_and(|record| !record.thread_reads.is_empty())
     }
@@ -113,6 +119,9 @@ impl ChatCore {
             return Err(Error::invalid("folders", format!("are more than {FOLDERS_MAX}")));
         }
 
+        if change.pinned.is_some() {
+            self.requests.note_pin(conversation);
+        }
         let waiting = self.unsynced.records.get(conversation);
         let earlier = waiting.and_then(|record| record.settings.clone()).unwrap_or_default();
         let settings = pb::ConversationSet {
@@ -194,6 +203,8 @@ impl ChatCore {
             match self.unsynced.records.get(&id).and_then(next_request) {
                 // The cursor that the cache shows must be the one that the server gets.
                 Some((_, Purpose::Read(_))) if !self.sync.has_confirmed_seqs() => {}
+                Some((_, Purpose::Settings(settings)))
+                    if settings.pinned.is_some() && self.is_pin_behind_hiding(&id) => {}
                 Some((frame, purpose)) => self.start_frame(lane, frame, purpose),
                 None => {}
             }

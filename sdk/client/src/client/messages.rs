@@ -263,7 +263,7 @@ impl Client {
     }
 
     /// Takes a conversation off the list until its next message. `clear` also deletes its history
-    /// for the user.
+    /// for the user. Both spare what is later than the messages that this device knows or sends.
     pub async fn hide_conversation(&self, conversation: &str, clear: bool) -> Result<(), Error> {
         let conversation = conversation.to_owned();
         let hide = pb::ConversationHide { conversation, clear, keep_listed: false };
