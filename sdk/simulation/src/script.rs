@@ -203,4 +203,6 @@ pub enum Defect {
     IgnoresRevisions,
     /// Unread counts are not stored.
     ForgetsUnread,
+    /// The texts that arrive are changed. Only a browser can have it.
+    GarblesText,
 }

@@ -65,6 +65,9 @@ impl World {
             Step::Fail(name, fault) if is_browser(name) => {
                 self.in_browser(name, |browser, outside| browser.inject(outside, fault))
             }
+            Step::Break(name, defect) if is_browser(name) => {
+                self.in_browser(name, |browser, _| browser.set_defect(defect))
+            }
             Step::Act(name, action) => self.on(name, |device, outside| device.act(outside, action)),
             Step::Fail(name, fault) => self.on(name, |device, outside| {
                 device.inject(outside, fault);
@@ -79,7 +82,7 @@ impl World {
                 Ok(())
             }
             Step::Burst(chat, count) => self.burst(chat, count),
-            Step::Create(chat) => self.as_owner(creation_of(chat)?),
+            Step::Create(chat) => self.create(chat),
             Step::Admit(chat, user) => {
                 let users = vec![user.to_owned()];
                 self.as_owner(Request::GroupInvite(pb::GroupInvite {
@@ -132,9 +135,16 @@ impl World {
         work(browser, &mut self.environment)
     }
 
+    /// Without its group, the rest of a script would do nothing, and pass.
+    fn create(&mut self, chat: Chat) -> Result<(), Violation> {
+        let Environment { agenda, server, .. } = &mut self.environment;
+        server.execute(agenda, &"cy".parse()?, creation_of(chat)?)
+    }
+
+    /// The server may refuse it, as when the group is dismissed.
     fn as_owner(&mut self, request: Request) -> Result<(), Violation> {
         let Environment { agenda, server, .. } = &mut self.environment;
-        server.execute(agenda, &"cy".parse()?, request);
+        let _ = server.execute(agenda, &"cy".parse()?, request);
         Ok(())
     }
 
@@ -142,7 +152,7 @@ impl World {
         let Environment { agenda, server, ledger, .. } = &mut self.environment;
         for _ in 0..count {
             let send: pb::Send = text_send(agenda, chat, ledger.new_word());
-            server.execute(agenda, &"cy".parse()?, Request::Send(send));
+            let _ = server.execute(agenda, &"cy".parse()?, Request::Send(send));
         }
         Ok(())
     }

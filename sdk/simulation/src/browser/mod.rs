@@ -6,7 +6,7 @@ mod process;
 use serde_json::{Value, json};
 
 use crate::{
-    Action, Chat, DeviceName, Fault, Rule, Violation,
+    Action, Chat, Defect, DeviceName, Fault, Rule, Violation,
     device::RESTART_MS,
     environment::Environment,
     event::{DeviceEvent, SocketEvent},
@@ -25,6 +25,7 @@ pub(crate) struct Browser {
     is_synced: bool,
     socket: Option<u64>,
     timeout_ms: Option<u64>,
+    defect: Option<Defect>,
 }
 
 impl Browser {
@@ -37,10 +38,18 @@ impl Browser {
             is_synced: false,
             socket: None,
             timeout_ms: None,
+            defect: None,
         };
         browser.command(outside, json!({ "kind": "install" }))?;
         browser.handle(outside, DeviceEvent::Start)?;
         Ok(browser)
+    }
+
+    /// Only those defects are possible that can be caused from outside the client.
+    pub(crate) fn set_defect(&mut self, defect: Defect) -> Result<(), Violation> {
+        self.defect = Some(defect);
+        let is_possible = matches!(defect, Defect::ForgetsOutbox | Defect::GarblesText);
+        Rule::NoError.check(is_possible, || format!("a browser cannot have {defect:?}"))
     }
 
     pub(crate) fn is_synced(&self, server: &Server) -> bool {
@@ -87,6 +96,10 @@ impl Browser {
     ) -> Result<(), Violation> {
         let command = match event {
             DeviceEvent::Start if !self.is_running => {
+                if self.defect == Some(Defect::ForgetsOutbox) {
+                    // This gives it an empty store.
+                    self.command(outside, json!({ "kind": "install" }))?;
+                }
                 self.is_running = true;
                 json!({ "kind": "start", "seed": outside.agenda.unique() })
             }
@@ -94,7 +107,10 @@ impl Browser {
                 SocketEvent::Opened => json!({ "kind": "opened" }),
                 SocketEvent::Closed(code) => json!({ "kind": "closed", "code": code }),
                 SocketEvent::Frame(bytes) => {
-                    let text = String::from_utf8(bytes)?;
+                    let mut text = String::from_utf8(bytes)?;
+                    if self.defect == Some(Defect::GarblesText) {
+                        text = text.replace("word", "word0");
+                    }
                     outside.trace(|| format!("{} < {text}", self.name));
                     json!({ "kind": "frame", "text": text })
                 }

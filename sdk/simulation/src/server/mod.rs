@@ -148,10 +148,15 @@ impl Server {
     }
 
     /// Executes a command that comes by no socket. It may be refused.
-    pub(crate) fn execute(&mut self, agenda: &mut Agenda, user: &UserId, request: Request) {
-        if self.log.execute(agenda.now(), user, request).is_ok() {
-            self.replicate(agenda, None);
-        }
+    pub(crate) fn execute(
+        &mut self,
+        agenda: &mut Agenda,
+        user: &UserId,
+        request: Request,
+    ) -> Result<(), Violation> {
+        self.log.execute(agenda.now(), user, request)?;
+        self.replicate(agenda, None);
+        Ok(())
     }
 
     pub(crate) fn trim(&mut self, agenda: &mut Agenda, keep_ms: u64) -> Result<(), Violation> {
