@@ -1,5 +1,6 @@
-// Imports an unpacked Slack export: `node import.mjs [--dry-run] FOLDER`, with STOA_URL and a back end's STOA_TOKEN.
-// It prints each refused row, and exits with 1 if there was one. Running it again adds only what is missing.
+// Imports an unpacked Slack export: `node import.mjs [--dry-run] [--add-members] FOLDER`, with STOA_URL and a back
+// end's STOA_TOKEN. It prints each refused row, and exits with 1 if there was one. Running it again adds only what is
+// missing, and no members to a group that is in use, unless `--add-members` asks for them.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -14,10 +15,11 @@ const ACCOUNTS_AT_ONCE = 200;
 const ATTEMPTS_MAX = 10;
 const RETRY_MS = 2000;
 
-const { values, positionals } = parseArgs({ options: { "dry-run": { type: "boolean" } }, allowPositionals: true });
+const options = { "dry-run": { type: "boolean" }, "add-members": { type: "boolean" } };
+const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const { STOA_URL = "http://127.0.0.1:7880", STOA_TOKEN } = process.env;
 if (positionals.length !== 1 || !STOA_TOKEN) {
-  console.error("usage: STOA_URL=... STOA_TOKEN=... node import.mjs [--dry-run] FOLDER");
+  console.error("usage: STOA_URL=... STOA_TOKEN=... node import.mjs [--dry-run] [--add-members] FOLDER");
   process.exit(2);
 }
 
@@ -120,15 +122,27 @@ async function importGroup(conversation) {
   if (result.outcome === "refused") return false;
 
   const others = members.filter((user) => user !== group.owner);
-  for (const users of chunks(others, ROWS_MAX - 1)) {
-    const rows = users.map((user) => ({ user, joinedAt: group.createdAt }));
-    const results = await send(`/groups/${group.id}/members`, "members", rows, {
-      ...contextOf(conversation, users),
-      group: group.id,
-    });
-    report("members", results, (index) => `${users[index]} in ${label}`);
-  }
+  const add = result.outcome === "created" || values["add-members"] ? importMembers : completeMembers;
+  for (const users of chunks(others, ROWS_MAX - 1)) await add(conversation, users);
   return true;
+}
+
+/** This also brings back those who have left or were removed. */
+async function importMembers(conversation, users) {
+  const { group, label } = conversation;
+  const rows = users.map((user) => ({ user, joinedAt: group.createdAt }));
+  const context = { ...contextOf(conversation, users), group: group.id };
+  const results = await send(`/groups/${group.id}/members`, "members", rows, context);
+  report("members", results, (index) => `${users[index]} in ${label}`);
+}
+
+/** Finishes a run that was cut. Stoa adds a repeated group's members only while it is unused and has lost none. */
+async function completeMembers(conversation, users) {
+  const { group, label } = conversation;
+  const [result] = await send("/groups", "groups", [{ ...group, members: users }], contextOf(conversation, users));
+  if (result.outcome === "refused") report("groups", [result], () => label);
+  for (const { user, message } of result.failed ?? [])
+    report("members", [{ outcome: "refused", message }], () => `${user} in ${label}`);
 }
 
 async function importMessages(conversation, all) {

@@ -161,6 +161,18 @@ extended("a Slack export is tried, imported and imported again, and everything i
   assert.equal((await history("g:G2")).map(words).join(""), "é".repeat(9_000));
   assert.deepEqual((await history("c:U1:U2")).map(words), ["lunch?"]);
 
+  // Ada is removed from one group, and another lacks Bob, as after a run that was cut.
+  await ok(node, "POST", "/groups/G2/members/remove", { token, body: { users: ["U1"] } });
+  await save(join(cwd, "export"), { "groups.json": [{ ...EXPORT["groups.json"][0], members: ["U1", "U2"] }] });
+  const membersAfter = async (...flags) => {
+    const [code, output] = await run(...flags);
+    assert.equal(code, 0, output);
+    return [(await get("/groups/G1")).members, (await get("/groups/G2")).members];
+  };
+  assert.deepEqual(await membersAfter("--dry-run"), [1, 1]);
+  assert.deepEqual(await membersAfter(), [2, 1]);
+  assert.deepEqual(await membersAfter("--add-members"), [2, 2]);
+
   await save(join(cwd, "export"), { "plans/2099-01-01.json": [said(2_400_000_000, "U1", "from the future")] });
   const [failed, refusals] = await run("--dry-run");
   assert.equal(failed, 1);
