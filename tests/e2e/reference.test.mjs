@@ -10,6 +10,7 @@ import protobuf from "protobufjs";
 import { assertAccessible } from "../harness/accessibility.mjs";
 import { codeBlocks } from "../harness/guide.mjs";
 import { KEY, ROOT, SECRET, STOA } from "../harness/node.mjs";
+import { PAGE_TYPES, pageTypes } from "../harness/page-types.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { WITHIN_MS, until } from "../harness/wait.mjs";
 
@@ -131,6 +132,12 @@ scenario(
     assert.equal((await fetch(url("/docs/proto/stoa/im/v1/missing.proto"))).status, 404);
   },
 );
+
+scenario("the pages' types are those of the OpenAPI document", shared, async () => {
+  const committed = readFileSync(join(ROOT, PAGE_TYPES), "utf8");
+  const generated = await pageTypes(url("/v1/openapi.json"));
+  assert.ok(committed === generated, `${PAGE_TYPES} is out of date: run \`cargo xtask types\``);
+});
 
 /** Types into the manual's search, and returns where the best result leads, below `/docs/`. */
 async function bestResult(page, query) {

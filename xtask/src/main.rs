@@ -73,6 +73,8 @@ enum Task {
     },
     /// Builds web/ into gateway/pages, which is committed and embedded in the program.
     Pages,
+    /// Writes web/src/schemas.d.ts from the OpenAPI document of the program that was last built.
+    Types,
     /// Makes Debian packages, an archive, images, the chart, the chat SDKs and their checksums.
     Package(package::Options),
     /// Packs the chat SDKs for the tests and compiles their conformance adapters; `test` runs this.
@@ -140,6 +142,7 @@ fn main() -> ExitCode {
         Task::Up(options) => up::up(&options),
         Task::Mixer { release } => up::mixer(release),
         Task::Pages => pages(),
+        Task::Types => types(),
         Task::Package(options) => package::package(&options),
         Task::Adapters { library } => package::prepare_adapters(&library),
         Task::Release => release::release(),
@@ -172,4 +175,9 @@ fn format_sources(check: bool) -> anyhow::Result<()> {
 fn pages() -> anyhow::Result<()> {
     needs::npm_packages("web")?;
     run::run(&mut run::npm("web", &["run", "build"]))
+}
+
+fn types() -> anyhow::Result<()> {
+    needs::npm_packages("tests")?;
+    run::run(&mut run::node(&["tests/harness/page-types.mjs"]))
 }

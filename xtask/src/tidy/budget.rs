@@ -12,6 +12,8 @@ pub(crate) const FILE_LINES_SOFT: usize = 500;
 pub(crate) const FILE_LINES_MAX: usize = 800;
 
 const SOURCES: &[&str] = &[".rs", ".ts", ".mjs", ".js", ".py", ".css"];
+/// Generated, and not for reading.
+const PAGE_TYPES: &str = "web/src/schemas.d.ts";
 
 /// Files above the hard budget.
 pub(crate) fn files(files: &[File]) -> Vec<String> {
@@ -45,7 +47,7 @@ fn lines(path: &str, text: &str) -> usize {
 }
 
 fn is_source(path: &str) -> bool {
-    SOURCES.iter().any(|ending| path.ends_with(ending))
+    path != PAGE_TYPES && SOURCES.iter().any(|ending| path.ends_with(ending))
 }
 
 /// Tests, benchmarks and fuzz targets are read one at a time: their length is no burden.
