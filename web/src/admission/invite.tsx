@@ -9,6 +9,7 @@ import { Icon, ProblemBox } from "../core/preact";
 import { tokenRoom } from "../core/token";
 import { locale } from "../core/words";
 import { ownGuestLink } from "../join/admission";
+import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { useAction, useAdmissionState } from "./hooks";
 import { askRoom } from "./hosts";
@@ -16,11 +17,7 @@ import type { AdmissionState } from "./state";
 
 type Role = "guest" | "host";
 
-interface Link {
-  token: string;
-  /** In seconds since 1970. */
-  expiresAt: string;
-}
+type Link = Schemas["InviteLink"];
 
 const DAY_S = 86_400;
 const LIFETIMES = [

@@ -4,6 +4,7 @@ import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
 import { problemOf, Refusal } from "../core/api";
 import { homeRoom } from "../core/token";
+import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
 import { askRoom, decide } from "./hosts";
 
@@ -18,29 +19,10 @@ const LIMITED_PAUSE_MS = 500;
 const ATTEMPTS_MAX = 10;
 
 /** The server leaves out fields that are empty or false. */
-export interface Visitor {
-  identity: string;
-  name?: string;
-}
-
-export interface RoomAdmission {
-  locked?: boolean;
-  waitingRoom?: boolean;
-  waiting?: Visitor[];
-  denied?: Visitor[];
-}
-
-export interface BreakoutRoom {
-  room: string;
-  title?: string;
-  participants?: Visitor[];
-}
-
-export interface Breakouts {
-  main: BreakoutRoom;
-  rooms?: BreakoutRoom[];
-  assigned?: string;
-}
+export type Visitor = Schemas["DoorVisitor"];
+export type RoomAdmission = Schemas["RoomDoor"];
+export type BreakoutRoom = Schemas["BreakoutRoom"];
+export type Breakouts = Schemas["Breakouts"];
 
 export function nameOf({ name, identity }: Visitor): string {
   return name ?? identity;

@@ -3,6 +3,7 @@
 import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import type { CallContext } from "../call/features";
 import { problemOf, Refusal } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/board";
 import { DRAFT_TOPIC, DraftSender, Drafts } from "./drafts";
 import { UndoHistory } from "./edits";
@@ -39,7 +40,7 @@ export class BoardClient {
       // A full board may take longer than `Api.get` waits.
       read: async () => (await call.api().raw("GET", `${this.path}/elements`)).json() as Promise<BoardState>,
       send: async ({ method, path, body }) =>
-        (await call.api().ask<{ version?: number }>(method, this.path + path, body)).version ?? 0,
+        (await call.api().ask<Schemas["BoardVersion"]>(method, this.path + path, body)).version ?? 0,
       changed: () => this.changed(),
       refused: (error) => this.report(error),
     });

@@ -3,6 +3,7 @@
 import { RoomEvent, Track, type TrackPublication } from "livekit-client";
 import type { CallContext, Feature, MenuItem } from "../call/features";
 import { withWords } from "../core/words";
+import type { Schemas } from "../schemas";
 import { t } from "../words/board-menu";
 import { BOARD_TOPIC, boardPath } from "./names";
 import type { BoardSession } from "./session";
@@ -34,7 +35,7 @@ export function boardFeature(call: CallContext): Feature {
   const follow = (): void => void start().catch(() => {});
   const ask = (): void => {
     if (starting !== undefined || room.state !== "connected") return;
-    const answer = call.api().get<{ version?: number }>(boardPath(room.name));
+    const answer = call.api().get<Schemas["BoardState"]>(boardPath(room.name));
     answer.then(({ version }) => version && follow()).catch(() => {});
   };
   const look = (): void => {

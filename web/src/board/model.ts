@@ -1,5 +1,7 @@
 // A whiteboard as the REST API and the data messages describe it (docs/calls/whiteboard.md).
 
+import type { Schemas } from "../schemas";
+
 /** The size of a page, in the units of points. */
 export const PAGE_WIDTH = 1600;
 export const PAGE_HEIGHT = 900;
@@ -17,14 +19,7 @@ export interface Point {
 }
 
 /** What an element looks like. */
-export interface Shape {
-  kind: Kind;
-  color: string;
-  size: number;
-  /** Pairs of x and y. */
-  points: number[];
-  text?: string;
-}
+export type Shape = Schemas["BoardShape"] & { kind: Kind };
 
 /** Names an element. `page` is a page's id, or the sid of a shared screen. */
 export interface Place {
@@ -32,35 +27,16 @@ export interface Place {
   id: string;
 }
 
-export interface BoardElement extends Place {
-  author?: string;
-  /** The version that added it; absent until the server has it. */
-  order?: number;
-  shape: Shape;
-}
+/** It has no `order` until the server has it. */
+export type BoardElement = Schemas["BoardElement"] & { shape: Shape };
 
-export interface Page {
-  id: string;
-  /** Changes with the image behind the elements; empty or absent on a blank page. */
-  slide?: string;
-}
+export type Page = Schemas["BoardPage"];
 
 /** A board without its elements. The API leaves out what is false or empty. */
-export interface Board {
-  open?: boolean;
-  openedBy?: string;
-  page: string;
-  pages: Page[];
-  restricted?: boolean;
-  drawers?: string[];
-}
+export type Board = Schemas["Board"];
 
 /** The answer of `GET ../board/elements`. The elements come lowest first. */
-export interface BoardState {
-  version?: number;
-  board: Board;
-  elements?: BoardElement[];
-}
+export type BoardState = Omit<Schemas["BoardState"], "elements"> & { elements?: BoardElement[] };
 
 /** One change; it has one of these fields. */
 export interface Change {

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -14,20 +15,8 @@ import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { PersonalData } from "./personal-data";
 
-interface Account {
-  user: string;
-  state?: string;
-  createdAt?: string;
-}
-
-interface Device {
-  id: string;
-  session: string;
-  platform?: string;
-  name?: string;
-  since?: string;
-  refreshedAt?: string;
-}
+type Account = Schemas["Account"];
+type Device = Schemas["Device"];
 
 /** The list, and one account below it. */
 export function AccountsTab({ api, showProblem }: TabProps): JSX.Element {
@@ -168,13 +157,13 @@ function Logins({ api, showProblem, user }: { api: Api; showProblem: ShowProblem
 async function look(api: Api, user: string): Promise<{ devices: Device[]; name: string | undefined; status: string }> {
   const as = encodeURIComponent(user);
   const [{ devices = [] }, { profiles }, { presences }] = await Promise.all([
-    api.get<{ devices?: Device[] }>(`/v1/devices?as=${as}`),
-    api.get<{ profiles?: { name?: string }[] }>(`/v1/profiles?users=${as}&as=${as}`),
-    api.get<{ presences?: { status?: string }[] }>(`/v1/presence?users=${as}`),
+    api.get<Schemas["Devices"]>(`/v1/devices?as=${as}`),
+    api.get<Schemas["Profiles"]>(`/v1/profiles?users=${as}&as=${as}`),
+    api.get<Schemas["Presences"]>(`/v1/presence?users=${as}`),
   ]);
   return { devices, name: profiles?.[0]?.name, status: (presences?.[0]?.status ?? "offline").replace("STATUS_", "") };
 }
 
-function stateOf({ state = "active" }: Account): string {
+function stateOf({ state = "ACCOUNT_STATE_ACTIVE" }: Account): string {
   return state.replace("ACCOUNT_STATE_", "").toLowerCase();
 }

@@ -1,6 +1,7 @@
 // Agents: the workers of all nodes, the jobs of open rooms, and why a job waits.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Mark } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -9,41 +10,9 @@ import { stateColumn, word } from "./kit/states";
 import { type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 
-/** What a worker serves, or a job asks for. */
-interface Named {
-  agentName?: string;
-  deployment?: string;
-}
-
-interface Worker extends Named {
-  id: string;
-  node?: number;
-  jobType: string;
-  version?: string;
-  load?: number;
-  full?: boolean;
-  jobs?: number;
-  registeredAt?: string;
-}
-
-interface Job extends Named {
-  id?: string;
-  dispatchId: string;
-  room: string;
-  participant?: string;
-  state: string;
-  waitReason?: string;
-  since?: string;
-  worker?: string;
-  restarts?: number;
-  detail?: string;
-}
-
-interface Agents {
-  workers?: Worker[];
-  jobs?: Job[];
-  jobCount?: number;
-}
+type Worker = Schemas["AgentWorker"];
+type Job = Schemas["AgentJob"];
+type Agents = Schemas["Agents"];
 
 export function AgentsTab({ api, showProblem }: TabProps): JSX.Element {
   const [agents] = usePolled(() => api.get<Agents>("/v1/agents"), [], showProblem);
@@ -119,6 +88,6 @@ function whyItWaits({ waitReason = "" }: Job, workers: Worker[]): string | undef
   return reasons[waitReason];
 }
 
-function nameOf({ agentName = t("unnamed"), deployment }: Named): string {
+function nameOf({ agentName = t("unnamed"), deployment }: Worker | Job): string {
   return deployment === undefined ? agentName : t("agentIn", { agent: agentName, deployment });
 }

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { locale } from "../core/words";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { amount, shownColumn } from "./kit/format";
@@ -16,49 +17,10 @@ const EVENTS_NAMED_MAX = 3;
 /** An address whose oldest event has waited longer is behind. */
 const BEHIND_MS = 30_000;
 
-interface Before {
-  name: string;
-  node: number;
-  origin: string;
-  kinds: string[];
-  onFailure: string;
-  breaker: string;
-  allowed?: string;
-  rewritten?: string;
-  refused?: string;
-  failed?: string;
-  skipped?: string;
-}
-
-interface After {
-  name: string;
-  node?: number;
-  origin?: string;
-  events: string[];
-  paused?: boolean;
-  backlog?: string;
-  oldestMs?: string;
-  delivered?: string;
-  dropped?: string;
-}
-
-interface Call {
-  at: string;
-  node: number;
-  name: string;
-  event: string;
-  count?: number;
-  durationMs?: number;
-  outcome: string;
-  cause?: string;
-}
-
-interface Status {
-  before?: Before[];
-  after?: After[];
-  calls?: Call[];
-  silentNodes?: number[];
-}
+type Before = Schemas["CallbackBefore"];
+type After = Schemas["CallbackAfter"];
+type Call = Schemas["CallbackCall"];
+type Status = Schemas["CallbackStatus"];
 
 export function CallbacksTab({ api, showProblem }: TabProps): JSX.Element {
   const [status, reload] = usePolled(() => api.get<Status>("/v1/callbacks"), [], showProblem);

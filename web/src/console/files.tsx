@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { type Api, Refusal } from "../core/api";
 import { fileLink } from "../core/base";
 import { bytes } from "../core/size";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Mark } from "./kit/controls";
 import { shownColumn, time, timeColumn } from "./kit/format";
@@ -18,37 +19,11 @@ import { type Column, Table } from "./kit/table";
 const EVERY_MS = 5_000;
 const TEST_NAME = "console-test.txt";
 
-interface FileInfo {
-  id: string;
-  name?: string;
-  bytes?: string;
-  complete?: boolean;
-  mime?: string;
-  url?: string;
-  createdAt?: string;
-  owner?: string;
-  expiresAt?: string;
-  references?: number;
-  nodes?: number[];
-}
-
-interface Usage {
-  bytes?: string;
-  files?: string;
-  uploads?: string;
-  quotaBytes?: string;
-  fileBytesMax?: string;
-}
-
-interface Status {
-  usage?: Usage;
-  bucket?: string;
-  nodes?: { node: number; freeBytes?: string; cacheBytes?: string }[];
-  failures?: { at: string; node: number; file: string; step: string; reason?: string }[];
-}
-
-type Disk = NonNullable<Status["nodes"]>[number];
-type Failure = NonNullable<Status["failures"]>[number] & { place: string };
+type FileInfo = Schemas["FileInfo"];
+type Usage = Schemas["FileUsage"];
+type Status = Schemas["FileStatus"];
+type Disk = Schemas["FileNode"];
+type Failure = Schemas["FileFailure"] & { place: string };
 
 /** The state of storage, and the files of everybody or of one user. */
 export function FilesTab({ api, showProblem }: TabProps): JSX.Element {

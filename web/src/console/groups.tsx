@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Api, Refusal } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -13,21 +14,8 @@ import { StateMark, word } from "./kit/states";
 import { type ShowProblem, type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 
-interface Group {
-  id: string;
-  name?: string;
-  kind?: string;
-  owner?: string;
-  createdAt?: string;
-  dismissed?: boolean;
-  members?: number;
-}
-
-interface Member {
-  user: string;
-  role?: string;
-  joinedAt?: string;
-}
+type Group = Schemas["Group"];
+type Member = Schemas["Member"];
 
 /** The list, and one group below it. */
 export function GroupsTab({ api, showProblem }: TabProps): JSX.Element {
@@ -98,11 +86,7 @@ function Members({
   );
 
   const remove = async (user: string): Promise<void> => {
-    const { failed = [] } = await api.ask<{ failed?: { message?: string; code?: number }[] }>(
-      "POST",
-      `${path}/members/remove`,
-      { users: [user] },
-    );
+    const { failed = [] } = await api.ask<Schemas["MembersDone"]>("POST", `${path}/members/remove`, { users: [user] });
     const [refused] = failed;
     if (refused !== undefined)
       throw new Refusal(409, String(refused.code), refused.message ?? t("wasRefused"), t("loadMembersAgain"));

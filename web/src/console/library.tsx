@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { clock } from "../core/clock";
 import { bytes } from "../core/size";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Field, Form, options } from "./kit/controls";
 import { shownColumn } from "./kit/format";
@@ -24,12 +25,7 @@ const FILTERS = ["query", "tag", "category", "review", "day", "sort"];
 
 type Filters = Record<string, string>;
 
-interface KeyUsage {
-  key: string;
-  assets: number;
-  bytes: number;
-  duration: number;
-}
+type KeyUsage = Schemas["LibraryKeyUsage"];
 
 export function LibraryTab(props: TabProps): JSX.Element {
   // The search stays while an asset is looked at.
@@ -53,7 +49,7 @@ function AllAssets({
 }: TabProps & { filters: Filters; search: (filters: Filters) => void }): JSX.Element {
   const list = usePager<Asset>(api, showProblem, "/v1/assets", "assets", filters);
   const [keys] = usePolled(
-    async () => (await api.get<{ keys: KeyUsage[] }>("/v1/library/usage")).keys,
+    async () => (await api.get<Schemas["LibraryUsage"]>("/v1/library/usage")).keys,
     [],
     showProblem,
   );

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Api, Refusal } from "../core/api";
 import { fileLink } from "../core/base";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { time } from "./kit/format";
@@ -14,19 +15,8 @@ import { hasRole } from "./operators/rights";
 /** Each look at an export is an entry of the audit log. */
 const EXPORT_EVERY_MS = 5_000;
 
-interface AccountExport {
-  state: "preparing" | "ready" | "failed";
-  url?: string;
-  expiresAt?: string;
-  error?: string;
-}
-
-interface Erasure {
-  state: "erasing" | "erased" | "purged";
-  erasedAt?: string;
-  purgedAt?: string;
-  waitsFor?: number[];
-}
+type AccountExport = Schemas["AccountExport"] & { state: "preparing" | "ready" | "failed" };
+type Erasure = Schemas["Erasure"] & { state: "erasing" | "erased" | "purged" };
 
 interface PartProps {
   api: Api;

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Api, Refusal } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Mark } from "./kit/controls";
 import { time, timeColumn } from "./kit/format";
@@ -24,37 +25,9 @@ const KINDS: Record<string, string> = {
 };
 const COUNTS = ["targets", "accepted", "gone", "later", "alarm", "rejected"] as const;
 
-interface Delivery {
-  at?: string;
-  user?: string;
-  device?: string;
-  kind: string;
-  event?: string;
-  outcome?: string;
-  status?: number;
-  cause?: string;
-}
-
-interface Target {
-  device: string;
-  kind: string;
-  address?: string;
-  vendor?: string;
-  sandbox?: boolean;
-  registeredAt?: string;
-  failingSince?: string;
-}
-
-interface Status {
-  node?: number;
-  since?: string;
-  kinds?: ({ kind: string; configured?: boolean } & Partial<Record<(typeof COUNTS)[number], string>>)[];
-  alarms?: { kind: string; service?: string; cause?: string; since?: string }[];
-  roundsWaiting?: number;
-  retriesWaiting?: string;
-  recent?: Delivery[];
-  failures?: Delivery[];
-}
+type Delivery = Schemas["PushDelivery"];
+type Target = Schemas["PushTarget"];
+type Status = Schemas["PushStatus"];
 
 /** The state of the cluster's pushes, and one user's targets. */
 export function PushTab({ api, showProblem }: TabProps): JSX.Element {
@@ -120,7 +93,7 @@ export function PushTab({ api, showProblem }: TabProps): JSX.Element {
 function Targets({ api, showProblem, user }: { api: Api; showProblem: ShowProblem; user: string }): JSX.Element | null {
   const as = `?as=${encodeURIComponent(user)}`;
   const [targets, reload] = usePolled(
-    async () => (await api.get<{ targets?: Target[] }>(`/v1/push/targets${as}`)).targets ?? [],
+    async () => (await api.get<Schemas["PushTargets"]>(`/v1/push/targets${as}`)).targets ?? [],
     [user],
     showProblem,
     Infinity,
@@ -130,7 +103,7 @@ function Targets({ api, showProblem, user }: { api: Api; showProblem: ShowProble
 
   const test = (device: string) => async () => {
     const { deliveries = [] } = await api
-      .ask<{ deliveries?: Delivery[] }>("POST", `/v1/push/test${as}`, { device })
+      .ask<Schemas["PushDeliveries"]>("POST", `/v1/push/test${as}`, { device })
       .catch(explainSlowness);
     setAnswers(deliveries);
     await reload();

@@ -1,40 +1,24 @@
 // The moderators' queue: the messages and people that users have reported, the oldest first.
 
-import type { Content, Profile } from "@stoa/im/wire";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { PREFIX } from "../core/base";
+import type { Schemas } from "../schemas";
 import { t } from "../words/reports";
 import { Action, Prose } from "./kit/controls";
 import { timeColumn } from "./kit/format";
 import { type TabProps, usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 
+type Content = Schemas["Content"];
+type Page = Schemas["MessageReports"];
+type Profile = Schemas["Profile"];
+
 /** A report, as `GET /v1/reports` lists it. */
-interface Report {
-  id: string;
-  reporter: string;
-  reportedAt: string;
-  reason?: "REPORT_REASON_SPAM" | "REPORT_REASON_ABUSE" | "REPORT_REASON_ILLEGAL";
-  comment?: string;
-  conversation?: string;
-  sender: string;
-  content?: Content;
-  edits?: { content?: Content }[];
-  data?: string;
-  gone?: string;
-  profile?: Profile;
-  files?: Record<string, string>;
-}
+type Report = Schemas["MessageReport"];
 
 /** A moderator's decision. */
-type Review = { deleteMessage: boolean } | { removeMessages: "REPORT_REMOVAL_GROUP" | "REPORT_REMOVAL_EVERYWHERE" };
-
-interface Page {
-  reports?: Report[];
-  next?: string;
-  waiting?: number;
-}
+type Review = Schemas["MessageReportReview"];
 
 export function ReportsTab({ api, showProblem }: TabProps): JSX.Element {
   const [after, setAfter] = useState("0");

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -44,12 +45,7 @@ interface Participant {
   tracks?: Track[];
 }
 
-interface Note {
-  id: string;
-  text: string;
-  author?: string;
-  updatedAt?: string;
-}
+type Note = Schemas["Note"];
 
 /** The list, and one room below it. */
 export function RoomsTab({ api, showProblem }: TabProps): JSX.Element {
@@ -187,7 +183,7 @@ function RoomDetail({
 async function look(api: Api, room: string): Promise<{ participants: Participant[]; notes: Note[] }> {
   const { participants = [] } = await api.room<{ participants?: Participant[] }>("ListParticipants", { room });
   // A node of an older program has no notes, and one without a leader cannot list them: the roster is shown anyway.
-  const pinned = await api.get<{ notes?: Note[] }>(notesPath(room)).catch(() => undefined);
+  const pinned = await api.get<Schemas["Notes"]>(notesPath(room)).catch(() => undefined);
   return { participants, notes: pinned?.notes ?? [] };
 }
 

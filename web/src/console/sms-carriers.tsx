@@ -1,6 +1,7 @@
 // The state of the links to SMS carriers, and today's spending.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Mark } from "./kit/controls";
 import { shownColumn, time, timeColumn } from "./kit/format";
@@ -10,22 +11,14 @@ import { usePolled } from "./kit/tab";
 import { type Column, Table } from "./kit/table";
 import { type Carrier, channelOf, money, type PaneProps, percent } from "./sms-parts";
 
-interface Budget {
-  country?: string;
-  spentMicros?: string;
-  limitMicros?: string;
-}
+type Budget = Schemas["SmsBudget"];
 
 export function CarriersPane({
   api,
   showProblem,
   status: { carriers = [], countries = [], node, queued = 0 },
 }: PaneProps): JSX.Element {
-  const [today] = usePolled(
-    () => api.get<{ budgets?: Budget[]; resetsAt?: string }>("/v1/sms/budgets"),
-    [],
-    showProblem,
-  );
+  const [today] = usePolled(() => api.get<Schemas["SmsBudgets"]>("/v1/sms/budgets"), [], showProblem);
   const enabled = countries.includes("*") ? t("all") : countries.join(", ") || t("none");
 
   return (

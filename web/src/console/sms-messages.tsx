@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Field, Form, options } from "./kit/controls";
 import { shownColumn, timeColumn } from "./kit/format";
@@ -16,32 +17,8 @@ import { causeOf, channelChoices, channelOf, money, type PaneProps, PhoneInput }
 const PATH = "/v1/sms/messages";
 const STATUSES = ["failed", "delivered", "accepted", "unconfirmed", "claimed", "waiting", "scheduled"];
 
-interface Message {
-  id: string;
-  to: string;
-  country?: string;
-  kind: string;
-  channel?: string;
-  durationS?: number;
-  status: string;
-  cause?: string;
-  text?: string;
-  template?: string;
-  reference?: string;
-  sendAt?: string;
-  attempts?: Attempt[];
-}
-
-interface Attempt {
-  carrier: string;
-  status: string;
-  cause?: string;
-  error?: string;
-  parts?: number;
-  costMicros?: string;
-  claimedAt?: string;
-  carrierIds?: string[];
-}
+type Message = Schemas["SmsMessage"];
+type Attempt = Schemas["SmsAttempt"];
 
 export function MessagesPane({ api, showProblem, status: { carriers = [] } }: PaneProps): JSX.Element {
   const [filter, setFilter] = useState({ to: "", status: "", channel: "" });

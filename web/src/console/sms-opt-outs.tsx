@@ -1,6 +1,7 @@
 // Numbers that get no SMS but codes.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Field, Form } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -10,12 +11,7 @@ import { type PaneProps, PhoneInput } from "./sms-parts";
 
 const PATH = "/v1/sms/opt-outs";
 
-interface OptOut {
-  id: string;
-  number: string;
-  source: string;
-  since?: string;
-}
+type OptOut = Schemas["SmsOptOut"];
 
 export function OptOutsPane({ api, showProblem }: PaneProps): JSX.Element {
   const list = useLongList(

@@ -3,31 +3,14 @@
 import type { JSX } from "preact";
 import type { Api } from "../core/api";
 import { locale } from "../core/words";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { word } from "./kit/states";
 import type { ShowProblem } from "./kit/tab";
 
 /** `GET /v1/sms/status`. */
-export interface Status {
-  configured?: boolean;
-  dev?: boolean;
-  node?: number;
-  queued?: number;
-  carriers?: Carrier[];
-  countries?: string[];
-}
-
-export interface Carrier {
-  name: string;
-  protocol: string;
-  channel?: string;
-  link: string;
-  error?: string;
-  since?: string;
-  demotedIn?: string[];
-  receiptsUnmatched?: number;
-  receiptsRepeated?: number;
-}
+export type Status = Schemas["SmsStatus"];
+export type Carrier = Schemas["SmsCarrier"];
 
 /** What a part of the tab is given. */
 export interface PaneProps {

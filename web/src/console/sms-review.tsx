@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Action, Field, Form, options } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -15,17 +16,7 @@ import { channelChoices, channelOf, type PaneProps } from "./sms-parts";
 const KINDS = ["notice", "code", "marketing"];
 
 /** A signature, or with a kind a template. */
-interface Item {
-  id: string;
-  text: string;
-  kind?: string;
-  channel?: string;
-  language?: string;
-  carrierIds?: Record<string, string>;
-  status: string;
-  reason?: string;
-  updatedAt?: string;
-}
+type Item = Schemas["SmsSignature"] & Schemas["SmsTemplate"];
 
 export function ReviewPane(props: PaneProps): JSX.Element {
   return (

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../core/api";
 import { locale } from "../core/words";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Field, options } from "./kit/controls";
 import { shownColumn } from "./kit/format";
@@ -20,7 +21,7 @@ const GROUPS = ["carrier", "country", "kind", "channel", "day"] as const;
 type Group = (typeof GROUPS)[number];
 type Figure =
   "attempts" | "accepted" | "delivered" | "deliveredQuickly" | "unanswered" | "overdue" | "parts" | "costMicros";
-type Counters = Partial<Record<Group, string> & Record<Figure, number | string>> & { failed?: Record<string, number> };
+type Counters = Schemas["SmsCounters"];
 
 /** The counters that one row of the table adds up. */
 interface Sum {

@@ -1,6 +1,7 @@
 // The live streams of the cluster, its edges and its bans, or one stream.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../schemas";
 import { t } from "../words/console-tabs";
 import { Field, Form } from "./kit/controls";
 import { timeColumn } from "./kit/format";
@@ -27,7 +28,7 @@ export function StreamsTab(props: TabProps): JSX.Element {
 
 function AllStreams({ api, showProblem }: TabProps): JSX.Element {
   const load = async () => {
-    const { lives = [] } = await api.get<{ lives?: LiveStream[] }>("/v1/streams");
+    const { lives = [] } = await api.get<Schemas["Lives"]>("/v1/streams");
     return lives.sort((a, b) => (a.stream < b.stream ? -1 : 1));
   };
   const [lives, reload] = usePolled(load, [], showProblem);

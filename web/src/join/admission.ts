@@ -7,6 +7,7 @@ import { randomCode } from "../core/random";
 import { claimIdentity, recall, remember } from "../core/remember";
 import { pastedTicket, type Ticket } from "../core/ticket";
 import { requestTicket, tokenClaims, tokenRoom } from "../core/token";
+import type { Schemas } from "../schemas";
 import { keepForTab, keptForTab } from "./invitation";
 import { problemOfCode, refusalProblem } from "./refusals";
 
@@ -43,7 +44,7 @@ export interface Patience {
 
 type Verdict = "admitted" | "waiting" | "locked" | "denied" | "removed";
 /** `status` is 0 when no node answered. */
-type Answer = { state: Verdict; token?: string } | { state: "failed"; status: number; body: string };
+type Answer = (Schemas["DoorAnswer"] & { state: Verdict }) | { state: "failed"; status: number; body: string };
 
 let devIdentity: Promise<string> | undefined;
 let device: string | undefined;

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PREFIX } from "../core/base";
+import type { Schemas } from "../schemas";
 import { type Place, signed } from "./place";
 
 const READ_EVERY_MS = 10_000;
@@ -28,9 +29,8 @@ export interface StreamDetails {
   reminderToken: string;
 }
 
-type Times = "startsAt" | "startedAt" | "endedAt";
 /** The API leaves out what is empty, and writes times as strings. */
-type WireDetails = Partial<Omit<StreamDetails, Times> & Record<Times, string>>;
+type WireDetails = Schemas["StreamCard"];
 
 const EMPTY = {
   title: "",

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Api } from "../core/api";
 import { ownBase } from "../core/base";
 import { recall, remember } from "../core/remember";
+import type { Schemas } from "../schemas";
 import { t } from "../words/watch-dialogs";
 import { type Place, signed } from "./place";
 
@@ -19,7 +20,7 @@ export function TellMe({ place, token }: { place: Place; token: string }): JSX.E
 
   useEffect(() => {
     // Without a key the server sends no Web Push, and nothing is offered.
-    api.get<{ vapidPublicKey?: string }>(PATH).then(
+    api.get<Schemas["PushInfo"]>(PATH).then(
       ({ vapidPublicKey }) => setKey(vapidPublicKey),
       () => {},
     );

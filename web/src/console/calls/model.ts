@@ -1,9 +1,7 @@
 // The history of calls as the API has it, and what the views derive from it. Pure.
 
+import type { Schemas } from "../../schemas";
 import type { Point } from "../kit/trace";
-
-/** Milliseconds as protobuf's JSON writes large numbers; 0 is left out. */
-type Milliseconds = string;
 
 /** About as many points as a chart is wide. */
 const POINTS_MAX = 300;
@@ -11,58 +9,11 @@ const STEP_MS_MIN = 1_000;
 /** Samples that are further apart have a gap between them. */
 const GAP_MS = 2_000;
 
-export interface Call {
-  id: string;
-  room: string;
-  startedAt: Milliseconds;
-  endedAt?: Milliseconds;
-  participantCount?: number;
-  peakSessionCount?: number;
-  troubledSessionCount?: number;
-  nodes?: number[];
-}
-
-export interface Device {
-  sdk?: string;
-  sdkVersion?: string;
-  os?: string;
-  osVersion?: string;
-  browser?: string;
-  browserVersion?: string;
-  model?: string;
-  network?: string;
-}
-
-export interface Sample {
-  at: Milliseconds;
-  durationMs: Milliseconds;
-  upLossPermille?: number;
-  downLossPermille?: number;
-  upKbps?: number;
-  downKbps?: number;
-  roundTripMs?: number;
-  frozenMs?: Milliseconds;
-}
-
-export interface Finding {
-  kind: string;
-  value?: number;
-  from: Milliseconds;
-  until?: Milliseconds;
-}
-
-export interface Session {
-  id: string;
-  identity: string;
-  name?: string;
-  device?: Device;
-  joinedAt: Milliseconds;
-  leftAt?: Milliseconds;
-  leaveReason?: string;
-  stays: { node?: number; since: Milliseconds }[];
-  findings?: Finding[];
-  samples?: Sample[];
-}
+export type Call = Schemas["HistoryCall"];
+export type Device = Schemas["HistoryDevice"];
+export type Sample = Schemas["HistorySample"];
+export type Finding = Schemas["HistoryFinding"];
+export type Session = Schemas["HistorySession"];
 
 /** One identity in a call. */
 export interface Participant {

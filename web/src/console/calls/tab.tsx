@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { addStyle } from "../../core/style";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/history";
 import { Field, Form, Mark } from "../kit/controls";
 import { shownColumn, timeColumn } from "../kit/format";
@@ -15,11 +16,7 @@ import { type Call, spanOf } from "./model";
 
 addStyle(css);
 
-interface CallPage {
-  calls?: Call[];
-  next?: string;
-  retentionDays?: number;
-}
+type CallPage = Schemas["HistoryCalls"];
 
 /** What the list shows. It outlasts a look at one of its calls. */
 interface Search {

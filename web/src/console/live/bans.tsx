@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form, options } from "../kit/controls";
 import { timeColumn } from "../kit/format";
@@ -20,19 +21,10 @@ const STREAM_KINDS = new Map([
   ["past", true],
 ]);
 
-/** A stream, or with `viewer` or `address` some of its viewers. */
-interface Banned {
-  stream: string;
-  viewer?: string;
-  address?: string;
-  coversRecordings?: boolean;
-}
+type Ban = Schemas["StreamBan"];
 
-interface Ban extends Banned {
-  reason: string;
-  createdAt: number;
-  until: number;
-}
+/** A stream, or with `viewer` or `address` some of its viewers. */
+type Banned = Pick<Ban, "stream" | "viewer" | "address" | "coversRecordings">;
 
 /** The bans of all streams, or those of one with a form for more. */
 export function Bans({

@@ -1,21 +1,9 @@
 // The edges of `GET /v1/edges` as a tree. Pure.
 
+import type { Schemas } from "../../schemas";
+
 /** One edge. It chooses its own name and version. */
-export interface Edge {
-  id: string;
-  name: string;
-  version: string;
-  /** The node at which its chain ends. */
-  node: number;
-  /** 1 directly behind a node. */
-  tier: number;
-  /** The id of the edge above it, from the second tier on. */
-  upstream?: string;
-  draining: boolean;
-  streams: number;
-  /** Only its own. */
-  viewers: number;
-}
+export type Edge = Schemas["Edge"];
 
 /** An edge at its place in the tree. */
 export interface EdgeRow extends Edge {

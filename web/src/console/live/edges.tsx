@@ -3,17 +3,15 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { type Api, Refusal } from "../../core/api";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { countColumn, Detail, listed, Short, shortColumn } from "../kit/parts";
 import { stateColumn } from "../kit/states";
 import { type ShowProblem, usePolled } from "../kit/tab";
 import { type Column, Table } from "../kit/table";
-import { type Edge, type EdgeRow, edgeTree } from "./edge_tree";
+import { type EdgeRow, edgeTree } from "./edge_tree";
 
-interface EdgeList {
-  edges: Edge[];
-  unreachedNodes: number[];
-}
+type EdgeList = Schemas["EdgeList"];
 
 /** The table of edges. It appears with the first one, and stays, so that the loss of all is seen. */
 export function Edges({ api, showProblem }: { api: Api; showProblem: ShowProblem }): JSX.Element | null {

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form, options } from "../kit/controls";
 import { find } from "../kit/pages";
@@ -16,26 +17,13 @@ import type { StreamProps } from "./parts";
 const FILE_PREFIX = "FI_";
 const DEFAULTS: Settings = { backup: true, after: 1, maxDuration: 600, onStop: "end", switchBackAfter: 10 };
 
-/** Times are in seconds. */
-interface Settings {
-  backup: boolean;
-  /** In a request, null removes it. */
-  slate?: { asset?: string; file?: string } | null;
-  after: number;
-  maxDuration: number;
-  onStop: string;
-  switchBackAfter: number;
-}
-
-interface Status {
-  onAir?: string;
-  encoders: string[];
-  faults: string[];
-}
+/** Times are in seconds. In a request, a `slate` of null removes it. */
+type Settings = Schemas["FailoverSettings"];
+type Status = Schemas["FailoverStatus"];
 
 export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element | null {
   const path = `${streamPath(stream)}/failover`;
-  const load = async () => (await find<Settings & { status: Status }>(api, path)) ?? { ...DEFAULTS, status: undefined };
+  const load = async () => (await find<Schemas["Failover"]>(api, path)) ?? { ...DEFAULTS, status: undefined };
   const [failover, reload] = usePolled(load, [stream], showProblem);
   const [assets, setAssets] = useState<Asset[]>([]);
   if (failover === undefined) return null;
@@ -94,7 +82,7 @@ export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element
             list="slate-assets"
             placeholder={t("none")}
             autocomplete="off"
-            defaultValue={settings.slate?.asset ?? settings.slate?.file ?? ""}
+            defaultValue={slateId(settings)}
             onFocus={() => void suggest().catch(showProblem)}
           />
         </Field>
@@ -118,6 +106,11 @@ export function Failover({ api, showProblem, stream }: StreamProps): JSX.Element
   );
 }
 
+function slateId({ slate }: Settings): string {
+  if (!slate) return "";
+  return "asset" in slate ? slate.asset : slate.file;
+}
+
 function entered(value: (name: string) => string): Settings {
   const id = value("slate");
   const slate = id.startsWith(FILE_PREFIX) ? { file: id } : { asset: id };
@@ -126,7 +119,7 @@ function entered(value: (name: string) => string): Settings {
     slate: id === "" ? null : slate,
     after: Number(value("after")),
     maxDuration: Number(value("maxDuration")),
-    onStop: value("onStop"),
+    onStop: value("onStop") as Settings["onStop"],
     switchBackAfter: Number(value("switchBackAfter")),
   };
 }

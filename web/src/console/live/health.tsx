@@ -1,6 +1,7 @@
 // What arrives of a live stream, and how its encoders' connections do.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { amount, short, shownColumn } from "../kit/format";
 import { find } from "../kit/pages";
@@ -14,22 +15,9 @@ import type { StreamProps } from "./parts";
 /** The stream has just ended, or its node does not answer. */
 const UNKNOWN_STATUSES = [404, 503];
 
-interface Publisher {
-  /** For an encoder of a failover. */
-  input?: string;
-  videoBitrate: number;
-  audioBitrate: number;
-  frameRate: number;
-  keyFrameIntervalMs?: number;
-  srt?: { roundTripMs?: number; latencyMs: number; missedPercent: number; lostPercent: number };
-  faults: string[];
-}
-
-interface StreamHealth extends Publisher {
-  encoders: Publisher[];
-  recording: boolean;
-  targets: { url: string; state: string; fault?: string }[];
-}
+/** An encoder of a failover, or without `input` the stream itself. */
+type Publisher = Schemas["StreamEncoderHealth"];
+type StreamHealth = Schemas["StreamHealth"];
 
 /** `shownFaults` are on the page already. */
 export function Health({

@@ -1,6 +1,7 @@
 // The platforms that a stream is forwarded to.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action, Field, Form } from "../kit/controls";
 import { timeColumn } from "../kit/format";
@@ -11,15 +12,7 @@ import { type Column, Table } from "../kit/table";
 import { streamPath } from "./model";
 import type { StreamProps } from "./parts";
 
-interface Target {
-  id: string;
-  /** Without the stream key. */
-  url: string;
-  label?: string;
-  state: string;
-  fault?: string;
-  since?: string;
-}
+type Target = Schemas["StreamTarget"];
 
 interface NewTarget {
   url: string;
@@ -28,7 +21,7 @@ interface NewTarget {
 
 export function Targets({ api, showProblem, stream }: StreamProps): JSX.Element {
   const path = `${streamPath(stream)}/targets`;
-  const read = async () => (await api.get<{ targets?: Target[] }>(path)).targets ?? [];
+  const read = async () => (await api.get<Schemas["StreamTargets"]>(path)).targets ?? [];
   const [targets, reload] = usePolled(read, [stream], showProblem);
 
   // A request names all targets, so they are read first: others may have changed them since they were drawn.

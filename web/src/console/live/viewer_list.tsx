@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Action } from "../kit/controls";
 import { timeColumn } from "../kit/format";
@@ -14,24 +15,13 @@ import type { StreamProps } from "./parts";
 /** Each look asks all nodes and edges. */
 const EVERY_MS = 10_000;
 
-interface Viewer {
-  id: string;
-  protocol: string;
-  /** The back end's label. */
-  viewer?: string;
-  address?: string;
-  node: number;
-  edge?: string;
-  startedAt: number;
-}
+type Viewer = Schemas["StreamViewer"];
 
 export function ViewerList({ api, showProblem, stream }: StreamProps): JSX.Element {
   const path = `${streamPath(stream)}/viewers`;
   const [unreached, setUnreached] = useState<number[]>([]);
   const read = async (cursor: string) => {
-    const page = await api.get<{ viewers: Viewer[]; next?: string; unreachedNodes: number[] }>(
-      withQuery(path, { cursor, limit: MORE_ROWS }),
-    );
+    const page = await api.get<Schemas["StreamViewerList"]>(withQuery(path, { cursor, limit: MORE_ROWS }));
     setUnreached(page.unreachedNodes);
     return { rows: page.viewers, next: page.next ?? "" };
   };

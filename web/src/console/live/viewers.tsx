@@ -1,6 +1,7 @@
 // A stream's viewers on all nodes: now, over time, and disconnecting them.
 
 import type { JSX } from "preact";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Chart } from "../kit/chart";
 import { Action, Field, Form, options } from "../kit/controls";
@@ -11,7 +12,7 @@ import { bounds, MINUTE_MS, type Range } from "../kit/range";
 import { usePolled } from "../kit/tab";
 import { hasRole } from "../operators/rights";
 import { peaks, summary } from "./history";
-import { type LiveStream, type Minute, streamPath } from "./model";
+import { type LiveStream, streamPath } from "./model";
 import { type StreamProps, viewerKinds } from "./parts";
 import { ViewerList } from "./viewer_list";
 
@@ -28,7 +29,7 @@ export function Viewers({
   const path = streamPath(stream);
   const load = async () => {
     const edges = bounds(range, Date.now());
-    const { minutes = [] } = await api.get<{ minutes?: Minute[] }>(withQuery(`${path}/statistics`, edges));
+    const { minutes = [] } = await api.get<Schemas["StreamStatistics"]>(withQuery(`${path}/statistics`, edges));
     return { ...edges, minutes };
   };
   const [past] = usePolled(load, [stream, range], showProblem, HISTORY_EVERY_MS);

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
 import { clock } from "../../core/clock";
 import { bytes } from "../../core/size";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/console-tabs";
 import { Field, options } from "../kit/controls";
 import { shownColumn } from "../kit/format";
@@ -15,20 +16,10 @@ import { type Column, Table } from "../kit/table";
 
 const DAY_MS = 86_400_000;
 
-interface Sums {
-  plays: number;
-  duration: number;
-  bytes: number;
-}
-
-interface PlayStatistics {
-  total: Sums;
-  days: (Sums & { day: string })[];
-  assets: (Sums & { asset: string; name?: string })[];
-}
-
-type Played = PlayStatistics["assets"][number];
-type Day = PlayStatistics["days"][number];
+type Sums = Schemas["PlaySums"];
+type PlayStatistics = Schemas["PlayStatistics"];
+type Played = Schemas["AssetPlays"];
+type Day = Schemas["DayPlays"];
 
 /** It reads once, in a drawer: summing a year is too much work to do or repeat unasked. */
 export function Statistics({

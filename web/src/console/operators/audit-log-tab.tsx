@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import type { Api } from "../../core/api";
 import { addStyle } from "../../core/style";
 import { locale } from "../../core/words";
+import type { Schemas } from "../../schemas";
 import { t } from "../../words/operators";
 import { Action, Field, Form, type Look, Mark, options } from "../kit/controls";
 import { shownColumn } from "../kit/format";
@@ -36,19 +37,7 @@ const ACTION_WORDS = {
 
 addStyle(css);
 
-interface Entry {
-  id: string;
-  at: string;
-  actor?: string;
-  kind: (typeof KINDS)[number];
-  role?: Role;
-  key?: string;
-  address: string;
-  action: string;
-  target?: string;
-  outcome: (typeof OUTCOMES)[number];
-  status?: number;
-}
+type Entry = Schemas["TrailEntry"] & { kind: (typeof KINDS)[number]; role?: Role; outcome: (typeof OUTCOMES)[number] };
 
 interface Page {
   entries: Entry[];

@@ -1,5 +1,7 @@
 // Operators and their sessions as the API has them, and the tabs that each role is offered.
 
+import type { Schemas } from "../../schemas";
+
 export const SESSION_PATH = "/v1/console/session";
 
 /** Each role includes those before it. */
@@ -7,20 +9,10 @@ export const ROLES = ["viewer", "moderator", "admin"] as const;
 
 export type Role = (typeof ROLES)[number];
 
-export interface Operator {
-  name: string;
-  role: Role;
-  signIn: "password" | "oidc";
-  disabled?: boolean;
-  signedInAt?: string;
-  sessions?: number;
-}
+export type Operator = Schemas["Operator"] & { role: Role; signIn: "password" | "oidc" };
 
-export interface Session {
-  /** Only the answer to a sign-in has it. */
-  token: string;
-  operator: Operator;
-}
+/** Only the answer to a sign-in has the token. */
+export type Session = Schemas["OperatorSession"] & { token: string; operator: Operator };
 
 /** The tabs whose lists the server refuses to lower roles. */
 const ROLE_OF_TAB: Record<string, Role> = {

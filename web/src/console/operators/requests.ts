@@ -2,6 +2,7 @@
 
 import { Refusal, refusal } from "../../core/api";
 import { PREFIX } from "../../core/base";
+import type { Schemas } from "../../schemas";
 import { t as common } from "../../words/common";
 import { t } from "../../words/signin";
 import { SESSION_PATH, type Session } from "./model";
@@ -11,11 +12,7 @@ const ANSWER_MS = 30_000;
 const STARTED = "stoa.console.oidc";
 
 /** How operators can sign in, besides with a token. */
-export interface Methods {
-  password?: boolean;
-  /** The identity provider's name. */
-  provider?: string;
-}
+export type Methods = Schemas["OperatorSignInMethods"];
 
 /** What this tab remembers while the browser is at the provider. */
 interface Started {
@@ -36,7 +33,7 @@ export async function signInByPassword(name: string, password: string): Promise<
 
 /** Sends the browser to the identity provider. */
 export async function startAtProvider(): Promise<void> {
-  const { url, ticket } = await send<{ url: string; ticket: string }>("/v1/console/oidc/start", {
+  const { url, ticket } = await send<Schemas["OidcStarted"]>("/v1/console/oidc/start", {
     redirectUrl: redirectUrl(),
   });
   const started: Started = { ticket, address: location.href };

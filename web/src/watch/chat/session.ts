@@ -6,6 +6,7 @@ import { Link, RequestError } from "@stoa/im/link";
 import { ASK, ASK_BACK } from "../../chat/live_events";
 import { Api, Refusal } from "../../core/api";
 import { ownUrl, pastedTicket, type Ticket } from "../../core/ticket";
+import type { Schemas } from "../../schemas";
 import { type Place, signed } from "../place";
 
 /** Likes are sent together. */
@@ -15,11 +16,7 @@ const LIKES_AT_ONCE_MAX = 100;
 const JOIN_AGAIN_MS = 10_000;
 
 /** A viewer's pass, valid only for the live chat. */
-interface Pass {
-  token: string;
-  identity: string;
-  room: string;
-}
+type Pass = Schemas["Pass"];
 
 /** Whether the viewer is in the chat. */
 export type Presence = "joining" | "joined" | "banned" | "refused";
@@ -101,7 +98,7 @@ export class ChatSession {
   async accept(invitation: string): Promise<Ticket | undefined> {
     const path = `/v1/rooms/${encodeURIComponent(this.room)}/invitations/accept`;
     const admission = await unlessRefused(
-      new Api(this.pass?.token ?? "").ask<{ token: string }>("POST", path, { invitation }),
+      new Api(this.pass?.token ?? "").ask<Schemas["Admission"]>("POST", path, { invitation }),
     );
     return admission && pastedTicket(admission.token);
   }

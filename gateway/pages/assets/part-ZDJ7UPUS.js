@@ -1,1 +1,0 @@
-import{a,b,c,d}from"./part-D7Y7P4PC.js";import"./part-6PN3O3QO.js";import"./part-ZEU2UMKF.js";import"./part-EGUVEDQW.js";import"./part-LGYBSWRO.js";export{d as finishAtProvider,b as signInByPassword,a as signInMethods,c as startAtProvider};
