@@ -17,7 +17,9 @@
 //! let keys: Keys = [("devkey", "secret")].into_iter().collect();
 //! let (requests, _node) = tokio::sync::mpsc::channel(64);
 //! let config = Config { keys: keys.clone(), ..Config::default() };
-//! let log = platform_log::LogClient::in_memory(proto::id::NodeId(1), || Clock::system().now());
+//! let node = proto::id::NodeId(1);
+//! let now = || Clock::system().now();
+//! let log = platform_log::LogClient::in_memory(state_registry::DOMAINS, node, now);
 //! let gateway = Gateway::new(config, requests, log, Clock::system());
 //! let router = gateway.router();
 //!

@@ -20,6 +20,7 @@ use proto::{
 pub(crate) use rooms_signal::fixtures::{participant, publication, room};
 use rooms_signal::node_api::{Answer, Call, NodeError, Request};
 use state_machine::{egress::Egresses, rooms::Rooms};
+use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{Config, Gateway};
@@ -121,7 +122,7 @@ pub(crate) fn administrator(room: &str) -> String {
 
 /// A log with the open rooms `hall`, `loft` and `yard`.
 async fn log() -> LogClient {
-    let log = LogClient::in_memory(NodeId(1), || LogTime(NOW_S * 1000));
+    let log = LogClient::in_memory(DOMAINS, NodeId(1), || LogTime(NOW_S * 1000));
     for name in ["hall", "loft", "yard"] {
         let (sid, settings) = (format!("RM_{name}").into(), room::RoomSettings::default());
         let action = room::command::Action::Create { sid, settings };

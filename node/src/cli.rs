@@ -235,6 +235,7 @@ impl Restore {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
         let config = Config::load(self.config.as_deref(), flags)?;
         let restoration = Restoration {
+            domains: state_registry::DOMAINS,
             data: config.data.clone(),
             log: log::directory(&config.data),
             node: config.cluster.node.map(NodeId),

@@ -58,7 +58,7 @@ pub(crate) async fn start(
         simulation.adapt(&mut config);
     }
 
-    let replica = Replica::default();
+    let replica = Replica::new(state_registry::DOMAINS);
     let dispatcher = Dispatcher::of(&replica);
     let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;
     let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));

@@ -5,7 +5,7 @@
 
 use axum::{extract::MatchedPath, http::request::Parts};
 use platform_auth::KeyGrant;
-use state_machine::operators::Role;
+use state_operators::operators::Role;
 
 /// The grants with which a request goes on to its handler.
 pub(crate) type Grants = &'static [KeyGrant];

@@ -12,7 +12,7 @@ use platform_http::{
 use platform_protojson::{message::parse, pb};
 use proto::{error::ErrorCode, time::LogTime};
 use serde::de::DeserializeOwned;
-use state_machine::operators::{self, Change, Command, Credential, Operator, Operators, Role};
+use state_operators::operators::{self, Change, Command, Credential, Operator, Operators, Role};
 
 use crate::{Shared, TrailNote};
 

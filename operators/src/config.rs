@@ -3,7 +3,7 @@
 use std::{fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use state_machine::operators::{ProviderClaims, Role};
+use state_operators::operators::{ProviderClaims, Role};
 use url::{Host, Url};
 
 /// The longest session: 30 days.

@@ -12,7 +12,7 @@ use platform_auth::{
 };
 use platform_http::{Error, LowerRole, client_address, handoff::Origin, rate_limit::network_of};
 use proto::error::{ErrorCode, NodeError};
-use state_machine::{operators::Role, trail::ActorKind};
+use state_operators::{operators::Role, trail::ActorKind};
 
 use crate::{
     Shared,

@@ -6,7 +6,7 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use platform_http::Error;
 use platform_protojson::pb;
 use proto::{error::ErrorCode, level::Level, time::LogTime};
-use state_machine::operators::{
+use state_operators::operators::{
     self, Command, Credential, Operator, ProviderClaims, Role, SessionDigest, SignIn,
 };
 

@@ -14,7 +14,7 @@ use platform_http::{
 };
 use platform_protojson::{message::message, pb};
 use proto::error::{ErrorCode, NodeError};
-use state_machine::operators::{self, Command, Credential, NAME_BYTES_MAX, Operator, Operators};
+use state_operators::operators::{self, Command, Credential, NAME_BYTES_MAX, Operator, Operators};
 use tokio::time::Instant;
 
 use crate::{

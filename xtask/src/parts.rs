@@ -19,8 +19,9 @@ pub(crate) const PARTS: &[Part] = &[
         name: "node",
         sources: &[
             "Cargo.", ".cargo/", "proto/", "state/machine/", "platform/", "gateway/", "node/",
-            "state/machine/src/standing", "state/machine/src/shares/", "state/machine/src/makers.",
-            "platform/auth/src/viewing.",
+            "state/machine/src/standing", "state/calls/src/shares/", "state/machine/src/makers.",
+            "platform/auth/src/viewing.", "state/registry/", "state/calls/", "state/chat-services/", "state/cluster/",
+            "state/library/", "state/operators/", "state/storage/", "state/streams/",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.", "e2e/hostile.",
@@ -39,7 +40,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "listeners",
         sources: &[
-            "platform/tls/", "sfu/turn/", "state/machine/src/certificates/", "gateway/src/listen.",
+            "platform/tls/", "sfu/turn/", "state/cluster/src/certificates/", "gateway/src/listen.",
             "gateway/src/downloads.",
             "gateway/src/http2.", "node/src/addresses.", "node/src/public_address.", "node/src/tls.",
             "node/src/turn.", "descriptors/",
@@ -53,7 +54,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "cluster",
         sources: &[
             "cluster/", "mesh/", "platform/log/", "proto/src/level.", "state/machine/src/jobs/",
-            "state/machine/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
+            "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
@@ -66,8 +67,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "storage",
         sources: &[
             "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
-            "state/machine/src/backups.", "state/machine/src/blobs/", "state/machine/src/losses.",
-            "state/machine/src/objects/",
+            "state/cluster/src/backups.", "state/machine/src/blobs/", "state/machine/src/losses.",
+            "state/storage/src/objects/", "state/machine/src/backup_table.",
         ],
         scenarios: &[
             "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",
@@ -85,8 +86,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "rooms",
         sources: &[
-            "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/machine/src/data_blobs/",
-            "state/machine/src/forwarding.", "state/machine/src/notes/", "gateway/src/api/",
+            "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
+            "state/streams/src/forwarding.", "state/calls/src/notes/", "gateway/src/api/",
             "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/notes.",
             "gateway/src/api/viewing.", "gateway/src/api/shares.",
         ],
@@ -109,7 +110,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "agents",
         sources: &[
-            "rooms/agents/", "state/machine/src/agent", "gateway/src/livekit/agents/",
+            "rooms/agents/", "state/machine/src/agent", "state/calls/src/agents/",
+            "gateway/src/livekit/agents/",
             "gateway/src/rest/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
         ],
         scenarios: &["e2e/agents/", "e2e/guides/voice-agent.", "solo/apps/agents."],
@@ -117,7 +119,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "call history",
         sources: &[
-            "state/machine/src/call_history/", "rooms/control/src/history/",
+            "state/calls/src/call_history/", "rooms/control/src/history/",
             "gateway/src/rest/call_history.",
         ],
         scenarios: &["e2e/call-history.", "solo/class."],
@@ -125,7 +127,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "admission",
         sources: &[
-            "state/machine/src/standing",
+            "state/machine/src/standing", "state/calls/src/doors/",
             "state/machine/src/door", "gateway/src/api/door.", "gateway/src/rest/doors/",
             "platform/auth/src/invite_link", "node/src/invite.", "web/src/admission/",
         ],
@@ -133,7 +135,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "whiteboard",
-        sources: &["state/machine/src/board/", "gateway/src/rest/board/", "web/src/board/", "web/src/core/"],
+        sources: &["state/calls/src/board/", "gateway/src/rest/board/", "web/src/board/", "web/src/core/"],
         scenarios: &["e2e/board.", "solo/board.", "solo/class."],
     },
     Part {
@@ -150,7 +152,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "console",
         sources: &[
-            "operators/", "state/machine/src/operators/", "state/machine/src/trail/",
+            "operators/", "state/operators/src/operators/", "state/operators/src/trail/",
+            "state/machine/src/operator_table.",
             "node/src/operator.", "web/src/console", "web/src/core/", "web/src/style/",
             "web/src/words/", "platform/outbound/", "platform/password/",
         ],
@@ -160,10 +163,12 @@ pub(crate) const PARTS: &[Part] = &[
         name: "chat",
         sources: &[
             "im/", "state/chat/", "state/folding/", "proto/src/im", "state/machine/src/chat",
-            "state/machine/src/exports/", "platform/password/", "platform/protojson/",
-            "state/machine/src/reports/", "node/src/search_index.", "im/schema/",
-            "im/server/src/viewers.", "state/machine/src/erasures/",
-            "state/machine/src/audience.", "state/machine/src/gifts/", "state/machine/src/envelopes/",
+            "state/chat-services/src/chat_invitations/", "state/machine/src/call_message.",
+            "state/machine/src/erasure_table.", "state/registry/personal_data.",
+            "state/chat-services/src/exports/", "platform/password/", "platform/protojson/",
+            "state/chat-services/src/reports/", "node/src/search_index.", "im/schema/",
+            "im/server/src/viewers.", "state/chat-services/src/erasures/",
+            "state/chat-services/src/audience.", "state/chat-services/src/gifts/", "state/chat-services/src/envelopes/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/livechat.", "e2e/rights.",
@@ -196,7 +201,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "push",
         sources: &[
-            "notify/push/", "notify/providers/", "state/machine/src/push/", "platform/outbound/",
+            "notify/push/", "notify/providers/", "state/chat-services/src/push/", "platform/outbound/",
+            "state/machine/src/web_push.",
         ],
         scenarios: &["e2e/push/", "e2e/live/card."],
     },
@@ -211,15 +217,15 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "sms",
         sources: &[
-            "notify/sms/", "notify/carriers/", "state/machine/src/sms/", "platform/outbound/",
+            "notify/sms/", "notify/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
         ],
         scenarios: &["e2e/sms/"],
     },
     Part {
         name: "streams",
         sources: &[
-            "live/", "node/src/live/", "gateway/src/sendfile/", "state/machine/src/stream_bans/",
-            "state/machine/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
+            "live/", "node/src/live/", "gateway/src/sendfile/", "state/streams/src/stream_bans/",
+            "state/streams/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
             "live/service/src/live_to_rtp/", "platform/outbound/",
         ],
         scenarios: &[
@@ -233,8 +239,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "audience",
         sources: &[
-            "live/service/src/viewers/", "state/machine/src/stream_cards/",
-            "state/machine/src/stream_viewers/", "gateway/src/rest/stream_cards.",
+            "live/service/src/viewers/", "state/streams/src/stream_cards/",
+            "state/streams/src/stream_viewers/", "gateway/src/rest/stream_cards.",
             "gateway/src/rest/viewers/", "gateway/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "gateway/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
@@ -254,9 +260,9 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/mixer/", "live/core/src/mix", "live/core/src/passthrough", "live/core/src/rtp/",
             "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
-            "state/rooms/src/egress/", "state/machine/src/egress/", "state/machine/src/links/",
-            "state/machine/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
-            "state/machine/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
+            "state/rooms/src/egress/", "state/machine/src/egress/", "state/streams/src/links/",
+            "state/calls/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
+            "state/streams/src/mixes/", "gateway/src/api/egress", "gateway/src/rest/egress/",
             "gateway/src/rest/links.", "gateway/src/rest/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
             "gateway/src/livekit/twirp/egress", "web/src/chat/", "web/src/core/",
@@ -270,7 +276,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
-            "state/machine/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
+            "state/calls/src/shares/", "state/machine/src/makers.", "gateway/src/api/shares.",
             "gateway/src/api/ingress.", "gateway/src/rest/ingress.", "live/mixer/",
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
             "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
@@ -281,7 +287,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "recording",
         sources: &[
             "live/core/src/record", "live/origin/src/record/", "live/service/src/recording/",
-            "state/machine/src/recordings/", "media/live/src/recorded_assets/",
+            "state/streams/src/recordings/", "media/live/src/recorded_assets/",
             "gateway/src/livekit/twirp/egress",
         ],
         scenarios: &["e2e/live/recording", "e2e/library/recordings.", "solo/live/egress-exports."],
@@ -296,7 +302,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library",
         sources: &[
-            "media/", "state/machine/src/library/", "node/src/library/", "platform/outbound/",
+            "media/", "state/library/src/library/", "node/src/library/", "platform/outbound/",
+            "state/machine/src/dates.",
             "storage/formats/",
         ],
         scenarios: &[
@@ -321,7 +328,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "library tasks",
         sources: &[
             "media/inspect/", "media/model/", "media/sandbox/", "media/steps/", "media/tasks/",
-            "state/machine/src/tasks/",
+            "state/library/src/tasks/",
         ],
         scenarios: &[
             "e2e/library/bad-input.", "e2e/library/busy.", "e2e/library/codes.", "e2e/library/enhancement.",

@@ -15,7 +15,7 @@ use axum::{
 use platform_http::Error;
 use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
-use state_machine::backups::{Backups, Command, StoredBackup};
+use state_cluster::backups::{Backups, Command, StoredBackup};
 use storage_io::disk::WithinReserve;
 use storage_store::Collection;
 use tokio::io::AsyncReadExt as _;

@@ -29,7 +29,7 @@ use proto::{
     id::NodeId,
     level::Level,
 };
-use state_machine::joins::{self, Joins};
+use state_cluster::joins::{self, Joins};
 use storage_store::Store;
 
 use crate::{

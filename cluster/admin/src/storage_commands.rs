@@ -109,7 +109,7 @@ fn show(status: &Status) -> anyhow::Result<()> {
         let report = node.report.as_ref();
         let room = report.and_then(|report| report.room_bytes.values().copied().min());
         let scrubbed = report.and_then(|report| {
-            let finished = report.scrubbed_at.map(state_machine::library::rfc3339);
+            let finished = report.scrubbed_at.map(state_machine::dates::rfc3339);
             if report.scrubbing { Some("now".to_owned()) } else { finished }
         });
         let room = or_dash(room.map(megabytes));
@@ -125,7 +125,7 @@ fn show(status: &Status) -> anyhow::Result<()> {
 
     for node in &status.nodes {
         for failure in node.report.iter().flat_map(|report| &report.failures) {
-            let at = state_machine::library::rfc3339(failure.at);
+            let at = state_machine::dates::rfc3339(failure.at);
             let reason = failure.reason.replace(char::is_control, " ");
             say(&format!("{at} node {}: {}: {reason}", node.node, failure.object))?;
         }

@@ -20,7 +20,7 @@ use proto::{
     recorded_file::is_name,
 };
 use serde::Deserialize;
-use state_machine::objects::Record;
+use state_storage::objects::Record;
 use storage_store::{HandOver, ObjectId, PartName};
 use tokio::time::{Instant, sleep};
 

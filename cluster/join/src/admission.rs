@@ -9,7 +9,7 @@ use mesh::{
 };
 use platform_log::{LogClient, SubmitError};
 use proto::{error::NodeError, id::NodeId};
-use state_machine::joins::{self, Claim, Command, Joins, Reject, TokenDigest};
+use state_cluster::joins::{self, Claim, Command, Joins, Reject, TokenDigest};
 use tokio::{sync::mpsc, task::JoinSet, time::interval};
 
 use crate::{

@@ -14,7 +14,7 @@ use std::{
 use anyhow::ensure;
 use cluster_raft::{ChangeError, Member, Nodes, Role};
 use proto::id::NodeId;
-use state_machine::joins::{self, Admission, Command, Joins};
+use state_cluster::joins::{self, Admission, Command, Joins};
 use tokio::{
     task::JoinHandle,
     time::{Instant, sleep},

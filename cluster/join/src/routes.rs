@@ -16,7 +16,7 @@ use proto::{
     level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::joins::{self, Command, Joins, TokenDigest};
+use state_cluster::joins::{self, Command, Joins, TokenDigest};
 
 use crate::{
     credential::{Token, random, sha256, unhex},

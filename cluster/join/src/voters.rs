@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
-use state_machine::joins::{self, Command, Joins};
+use state_cluster::joins::{self, Command, Joins};
 use tokio::{
     sync::{Mutex, MutexGuard},
     task::JoinSet,

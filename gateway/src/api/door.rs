@@ -9,7 +9,7 @@ use proto::{
     id::{Identity, RoomName},
     room::model::NAME_BYTES_MAX,
 };
-use state_machine::doors::{self, Action, Admission, Command, Doors, KNOCK_LASTS, Verdict};
+use state_calls::doors::{self, Action, Admission, Command, Doors, KNOCK_LASTS, Verdict};
 use tokio::time::Instant;
 
 use super::GatewayState;

@@ -14,11 +14,9 @@ use proto::{
     level::Level,
 };
 use rooms_signal::streams::StreamClient;
-use state_machine::{
-    egress::{Egresses, KEPT_OF_MEETING_MAX},
-    shares::ParticipantEgresses,
-    stream_sessions::{self, SessionState},
-};
+use state_calls::shares::ParticipantEgresses;
+use state_machine::egress::{Egresses, KEPT_OF_MEETING_MAX};
+use state_streams::stream_sessions::{self, SessionState};
 
 use super::{
     GatewayState,

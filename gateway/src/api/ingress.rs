@@ -12,10 +12,8 @@ use proto::{
     level::Level,
 };
 use reqwest::Url;
-use state_machine::{
-    ingress::Ingresses,
-    shares::{ParticipantIngresses, check_ingress_of_participant},
-};
+use state_calls::shares::{ParticipantIngresses, check_ingress_of_participant};
+use state_machine::ingress::Ingresses;
 
 use super::{
     GatewayState,

@@ -9,7 +9,7 @@ use livekit_protocol as pb;
 use parking_lot::Mutex;
 use platform_http::rate_limit::SocketPermit;
 use proto::id::{Identity, ParticipantSid, RoomName};
-use state_machine::agents::id_from;
+use state_calls::agents::id_from;
 use tokio::sync::mpsc;
 
 /// Most calls of back ends that wait on one node.

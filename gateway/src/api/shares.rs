@@ -1,7 +1,7 @@
-//! Who has a share of the cluster's egresses and ingresses. `state_machine::shares` enforces it.
+//! Who has a share of the cluster's egresses and ingresses. `state_calls::shares` enforces it.
 
 use platform_http::Caller;
-use state_machine::shares::{ByUser, MakerLineage, User};
+use state_calls::shares::{ByUser, MakerLineage, User};
 
 /// The user behind a participant's token. A back end's token names no room, or does not join it.
 pub(super) fn user_of(caller: &Caller) -> Option<User> {

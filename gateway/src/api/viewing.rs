@@ -9,7 +9,7 @@ use proto::{
     ingress::ViewerAccess,
 };
 use rooms_signal::streams::{AdmittedViewer, StreamClient};
-use state_machine::stream_cards;
+use state_streams::stream_cards;
 
 use super::GatewayState;
 

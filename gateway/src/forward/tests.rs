@@ -8,6 +8,7 @@ use axum::{
 use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
 use mesh::MemoryNetwork;
 use platform_log::LogClient;
+use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc};
 use tokio_tungstenite::{connect_async, tungstenite::Message};
 
@@ -27,7 +28,7 @@ fn forwarder(network: &MemoryNetwork, node: NodeId) -> Arc<Forwarder> {
 /// A forwarder, beside a gateway at [`FAR`] with these routes.
 async fn beside(routes: impl FnOnce(Gateway) -> Router) -> Arc<Forwarder> {
     let network = MemoryNetwork::default();
-    let log = LogClient::in_memory(FAR, || testing::clock().now());
+    let log = LogClient::in_memory(DOMAINS, FAR, || testing::clock().now());
     let gateway = Gateway::new(testing::config(), mpsc::channel(1).0, log, testing::clock());
     let gateway = gateway.with_mesh(Mesh::in_memory(&network, FAR));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

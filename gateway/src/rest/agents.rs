@@ -8,7 +8,7 @@ use platform_http::{
 };
 use proto::{id::RoomName, time::LogTime};
 use rooms_agents::{AgentService, WaitReason, Worker};
-use state_machine::agents::{Dispatch, Job, Outcome, Presence, Status, WorkerSocket};
+use state_calls::agents::{Dispatch, Job, Outcome, Presence, Status, WorkerSocket};
 
 use super::request::RestRequest;
 use crate::GatewayState;

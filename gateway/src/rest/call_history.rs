@@ -13,7 +13,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::call_history::{self, Call, CallFilter, Finding, Sample, Session, Stay};
+use state_calls::call_history::{self, Call, CallFilter, Finding, Sample, Session, Stay};
 
 use super::request::RestRequest;
 use crate::GatewayState;

@@ -7,7 +7,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, id::RoomName};
-use state_machine::links::{self, Command, Host, Link, Links};
+use state_streams::links::{self, Command, Host, Link, Links};
 
 use super::request::RestRequest;
 use crate::{GatewayState, api::egress::minted};

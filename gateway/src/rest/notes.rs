@@ -7,7 +7,7 @@ use platform_http::{
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
-use state_machine::notes::{self, Action, Command, Note, Notes};
+use state_calls::notes::{self, Action, Command, Note, Notes};
 
 use crate::GatewayState;
 

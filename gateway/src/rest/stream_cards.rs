@@ -16,7 +16,7 @@ use platform_http::{
 };
 use proto::{id::StreamName, time::LogTime};
 use rooms_signal::streams::StreamClient;
-use state_machine::{
+use state_streams::{
     stream_cards::{self, Card, Command, StreamCards},
     stream_sessions::{self, Session},
 };

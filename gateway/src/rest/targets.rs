@@ -16,10 +16,8 @@ use proto::{
     id::StreamName,
     level::Level,
 };
-use state_machine::{
-    forwarding::{self, ForwardingJob, StreamTarget, TargetState, TargetStatus},
-    jobs::{self, Job, JobId, Jobs, Policy},
-};
+use state_machine::jobs::{self, Job, JobId, Jobs, Policy};
+use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState, TargetStatus};
 use tokio::time::timeout;
 
 use super::request::RestRequest;

@@ -10,7 +10,7 @@ use platform_auth::{Token, VideoGrant};
 use platform_http::Error;
 use proto::{id::RoomName, room::model::NAME_BYTES_MAX};
 use serde::{Deserialize, Serialize};
-use state_machine::doors::Door;
+use state_calls::doors::Door;
 
 use crate::GatewayState;
 

@@ -12,6 +12,7 @@ use proto::{
     time::LogTime,
 };
 use rooms_signal::node_api::{Join, Joined, Message, NodeError, Request, SessionEvent};
+use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 pub(crate) const NOW_S: u64 = 1_800_000_000;
@@ -52,7 +53,7 @@ impl Node {
     pub(crate) async fn start(config: Config) -> Self {
         let (requests_in, requests) = mpsc::channel(64);
         let now = || LogTime(NOW_S * 1000);
-        let log = LogClient::in_memory(NodeId(1), now);
+        let log = LogClient::in_memory(DOMAINS, NodeId(1), now);
         let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();

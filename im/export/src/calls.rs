@@ -2,7 +2,7 @@
 
 use proto::{error::NodeError, id::Identity, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_machine::call_history::{self, Call, CallFilter, Session};
+use state_calls::call_history::{self, Call, CallFilter, Session};
 
 use crate::{
     json::time,

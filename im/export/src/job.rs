@@ -7,11 +7,9 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::error::NodeError;
-use state_machine::{
-    exports::{self, Command, ExportId, Exports, Stage, WriteExport},
-    files::{FileId, Media, Part, Stored, Variant},
-    objects::Record,
-};
+use state_chat_services::exports::{self, Command, ExportId, Exports, Stage, WriteExport};
+use state_machine::files::{FileId, Media, Part, Stored, Variant};
+use state_storage::objects::Record;
 use storage_io::disk;
 use storage_store::{ObjectId, Redundancy, Volume};
 use tokio::sync::Semaphore;

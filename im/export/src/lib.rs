@@ -1,8 +1,8 @@
 //! The export of a person's data: a ZIP file behind a signed link.
 //!
-//! `state_machine::exports` has the requests. A job reads the rows page by page, writes the file to
-//! its node's disk, and hands it to the store, from which chat's route for files serves it at any
-//! node. An attempt leaves no checkpoint: the next one begins again.
+//! `state_chat_services::exports` has the requests. A job reads the rows page by page, writes the
+//! file to its node's disk, and hands it to the store, from which chat's route for files serves it
+//! at any node. An attempt leaves no checkpoint: the next one begins again.
 //!
 //! Invariants: the file has nobody else's words, so each part names the fields that it takes or
 //! removes those that others write; memory holds one page, and the names of the file's entries.

@@ -6,7 +6,7 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_machine::{
+use state_chat_services::{
     exports::Requester,
     reports::{self, Report},
 };

@@ -11,8 +11,8 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::{ErrorCode, NodeError};
+use state_chat_services::exports::{self, Command, Export, ExportId, Exports, Requester, Stage};
 use state_machine::{
-    exports::{self, Command, Export, ExportId, Exports, Requester, Stage},
     files::{Address, File},
     jobs::Status,
 };

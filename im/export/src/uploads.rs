@@ -9,10 +9,8 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_machine::{
-    files::{self, File, Position},
-    objects::{self, Record},
-};
+use state_machine::files::{self, File, Position};
+use state_storage::objects::{self, Record};
 use storage_store::{ObjectId, Volume};
 
 use crate::{

@@ -8,10 +8,8 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
-use state_machine::{
-    files::{self, Command, File, FileId, Part, Tombstone},
-    objects,
-};
+use state_machine::files::{self, Command, File, FileId, Part, Tombstone};
+use state_storage::objects;
 use storage_io::tus::Uploads;
 use storage_peers::Peers;
 use storage_store::{Collection, Store, Volume};

@@ -2,7 +2,7 @@
 
 use im_core::wire::pb;
 use platform_log::Update;
-use state_machine::chat_invitations::{
+use state_chat_services::chat_invitations::{
     ChatInvitations,
     calls::{Call, Outcome},
 };

@@ -36,10 +36,10 @@ use proto::{
     },
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
-use state_machine::{
-    chat_invitations::ChatInvitations, egress::Egresses, operators::Operators,
-    stream_bans::StreamBans,
-};
+use state_chat_services::chat_invitations::ChatInvitations;
+use state_machine::egress::Egresses;
+use state_operators::operators::Operators;
+use state_streams::stream_bans::StreamBans;
 use tokio::{
     sync::{Notify, oneshot},
     time::{Instant, sleep_until},

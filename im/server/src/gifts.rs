@@ -13,12 +13,12 @@ use im_core::{
 use platform_http::Error;
 use platform_log::Update;
 use proto::{im::LiveChatId, store::View};
-use state_machine::{
-    Domain,
+use state_chat_services::{
     audience::Person,
     envelopes::{self, Command, EnvelopeId, Envelopes, Output},
     gifts::Gifts,
 };
+use state_machine::Domain;
 use tokio::time::{Instant, sleep_until};
 
 use crate::chat::Chat;

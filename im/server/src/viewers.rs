@@ -9,8 +9,8 @@ use platform_auth::{
 use platform_http::Error;
 use platform_log::Update;
 use proto::{egress::Egress, error::ErrorCode, id::RoomName, im::LiveChatId};
-use state_machine::{
-    egress::Egresses,
+use state_machine::egress::Egresses;
+use state_streams::{
     stream_bans::{self, StreamBans},
     stream_cards,
 };

@@ -1,7 +1,7 @@
 //! The service's only source of random names.
 
 use proto::id::NodeId;
-use state_machine::stream_sessions::ReportId;
+use state_streams::stream_sessions::ReportId;
 
 /// What `{rand}` stands for in the names of one recording.
 pub(crate) fn random_suffix() -> String {

@@ -7,13 +7,14 @@ use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{StreamRegistry, clock::unix_ms, registry};
 use platform_log::{LogClient, MemoryLog};
 use proto::{id::NodeId, media::MediaKind, time::LogTime};
+use state_registry::DOMAINS;
 use tokio::time::timeout;
 
 /// Everything expected happens within this; it is long because machines that run tests are busy.
 pub(crate) const WITHIN: Duration = Duration::from_secs(20);
 
 pub(crate) fn memory_log() -> (Arc<MemoryLog>, LogClient) {
-    MemoryLog::start(NodeId(1), || LogTime(unix_ms()))
+    MemoryLog::start(DOMAINS, NodeId(1), || LogTime(unix_ms()))
 }
 
 pub(crate) fn new_registry() -> StreamRegistry {

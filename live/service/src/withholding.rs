@@ -1,7 +1,7 @@
 //! Which bans keep more than the live stream from its viewers.
 
 use proto::{id::StreamName, store::View};
-use state_machine::stream_bans::{self, Target};
+use state_streams::stream_bans::{self, Target};
 
 /// What the reason of a ban begins with that a review has made.
 pub(crate) const REVIEW_REASON: &str = "review: ";

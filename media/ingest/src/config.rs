@@ -6,7 +6,7 @@ use media_model::FieldError;
 use serde::{Deserialize, Serialize};
 
 /// Half the time for which an asset waits for its original.
-const IDLE_S_MAX: u64 = state_machine::library::UPLOAD_IDLE_MAX.as_secs() / 2;
+const IDLE_S_MAX: u64 = state_library::library::UPLOAD_IDLE_MAX.as_secs() / 2;
 
 /// The section `[library.ingest]`.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -110,7 +110,7 @@ impl Service {
         let spec = Spec { location, sealed: sealed.ok_or(Error::Internal)? };
         let policy = Policy {
             backoff: BACKOFF,
-            deadline: Some(self.context.log.log_time() + state_machine::library::UPLOAD_IDLE_MAX),
+            deadline: Some(self.context.log.log_time() + state_library::library::UPLOAD_IDLE_MAX),
             keep_for: Duration::ZERO,
             prefer: Some(self.context.log.node()),
             ..Policy::default()

@@ -6,7 +6,7 @@ use media_api::{Error, Scope, invalid};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
-use state_machine::{
+use state_library::{
     library as rows,
     library::{Command, DEPTH_MAX},
 };

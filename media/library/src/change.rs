@@ -15,7 +15,7 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state_machine::{
+use state_library::{
     library as rows,
     library::{Action, Details, Field, Judgement, NewFile, Probe, ReviewChange, Stage},
 };

@@ -1,6 +1,6 @@
 //! Assets, their files, categories and search.
 //!
-//! The rows and their rules are in `state_machine::library`. This crate translates between them and
+//! The rows and their rules are in `state_library::library`. This crate translates between them and
 //! the API's types, checks what callers write, and serves the routes that read and edit assets.
 //! Other services change assets by lists of [`Change`]s, which apply whole or not at all.
 //!
@@ -21,7 +21,7 @@ mod statistics;
 mod versions;
 
 pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
-pub use state_machine::library::Plays;
+pub use state_library::library::Plays;
 
 pub use self::{
     categories::AssetCategory,

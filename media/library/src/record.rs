@@ -11,7 +11,7 @@ use media_model::{
 };
 use platform_auth::secret::Secrets;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::library as rows;
+use state_library::library as rows;
 
 use crate::versions;
 

@@ -23,7 +23,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::{
+use state_library::{
     library as rows,
     library::{Command, Plays},
 };
@@ -157,7 +157,7 @@ impl Library {
         StoredFile::read(self.read(look).await?.ok_or(ErrorCode::FileNotFound)?)
     }
 
-    /// Assets in the state `preparing`, oldest first. `state_machine::library::Event::Preparing`
+    /// Assets in the state `preparing`, oldest first. `state_library::library::Event::Preparing`
     /// announces each new one.
     ///
     /// # Errors

@@ -13,7 +13,7 @@ use media_model::{
 };
 use platform_log::Update;
 use proto::{error::NodeError, level::Level};
-use state_machine::{
+use state_library::{
     library::{Event, Library},
     tasks as rows,
     tasks::Command,

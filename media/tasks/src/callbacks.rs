@@ -16,7 +16,7 @@ use platform_log::{
 use platform_traces::Span;
 use proto::error::NodeError;
 use serde_json::{Value, json};
-use state_machine::{
+use state_library::{
     tasks as rows,
     tasks::{CallbackDelivery, Command, Event, QueuedCallback},
 };

@@ -9,7 +9,7 @@ use proto::{
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use state_machine::{
+use state_library::{
     tasks as rows,
     tasks::{Command, Definition, Document},
 };

@@ -13,7 +13,7 @@ use media_model::{Fault, task::WaitReason};
 use mesh::Channel;
 use platform_log::{Subscription, Update};
 use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
-use state_machine::{tasks as rows, tasks::Event};
+use state_library::{tasks as rows, tasks::Event};
 use tokio::{
     sync::{mpsc, watch},
     task::{Id, JoinSet},

@@ -10,10 +10,8 @@ use media_model::{
 };
 use proto::error::{ErrorCode, NodeError};
 use serde_json::Value;
-use state_machine::{
-    jobs::{JobId, Jobs},
-    tasks::{Definition, Folder, FolderWatch},
-};
+use state_library::tasks::{Definition, Folder, FolderWatch};
+use state_machine::jobs::{JobId, Jobs};
 
 use crate::{
     arrivals::LIBRARY_TRIGGERS_MAX,

@@ -17,7 +17,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_machine::{
+use state_library::{
     tasks as rows,
     tasks::{Command, Event},
 };

@@ -15,7 +15,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use state_machine::{
+use state_library::{
     tasks as rows,
     tasks::{Callback, Command, Document, Notice, TaskRecord, Update},
 };

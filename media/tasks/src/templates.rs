@@ -11,7 +11,7 @@ use proto::{
     store::View,
 };
 use serde_json::Value;
-use state_machine::{tasks as rows, tasks::Definition};
+use state_library::{tasks as rows, tasks::Definition};
 
 use crate::{
     definitions::{ORCHESTRATION, kind_name},

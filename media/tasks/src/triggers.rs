@@ -13,11 +13,11 @@ use media_model::{
 };
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, store::View};
-use state_machine::{
-    jobs::{Job, JobKind as _},
+use state_library::{
     tasks as rows,
     tasks::{Command, Folder, FolderWatch, Mark, Watch},
 };
+use state_machine::jobs::{Job, JobKind as _};
 
 use crate::{
     definitions::ORCHESTRATION,

@@ -1,7 +1,7 @@
 //! Conversion between the stored form of an address and the providers' form.
 
 use notify_providers::{ApnsTarget, Environment, Target, Vendor};
-use state_machine::push::{Address, ApnsAddress, Kind, Subscription};
+use state_chat_services::push::{Address, ApnsAddress, Kind, Subscription};
 
 /// The stored form.
 pub(crate) fn stored(target: Target) -> Address {

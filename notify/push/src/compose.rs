@@ -15,7 +15,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ChatRows;
-use state_machine::push::{self, Kind, TargetId};
+use state_chat_services::push::{self, Kind, TargetId};
 
 use crate::{
     address,

@@ -11,7 +11,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-use state_machine::push::{self, Target};
+use state_chat_services::push::{self, Target};
 
 use crate::{
     compose::{Composed, Composer},

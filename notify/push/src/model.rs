@@ -7,7 +7,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ThreadCursor;
-use state_machine::push::{Kind, Target, TargetId};
+use state_chat_services::push::{Kind, Target, TargetId};
 
 use crate::{address, unread::Badge};
 

@@ -9,10 +9,8 @@ use notify_providers::{Action, Alert, Event, Notification, Outcome, Preview, Pro
 use platform_http::Error;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, id::StreamName};
-use state_machine::{
-    push::Kind,
-    stream_cards::{self, Command, Reminder, SendReminders, StreamCards},
-};
+use state_chat_services::push::{Address, Kind};
+use state_streams::stream_cards::{self, Command, Reminder, SendReminders, StreamCards};
 
 use crate::{address, counters, service::Service};
 
@@ -58,7 +56,9 @@ impl ReminderWorker {
     }
 
     async fn send(&self, providers: &Providers, reminder: Reminder, push: &Notification) {
-        let Some(target) = address::sendable(reminder.into_address()) else { return };
+        let Some(target) = address::sendable(Address::WebPush(reminder.subscription)) else {
+            return;
+        };
 
         for tries in 1..=TRIES_MAX {
             let outcome = providers.send(&target, push, self.0.context.log.now()).await.outcome;

@@ -10,7 +10,8 @@ use proto::{
     im::UserId,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{jobs::Job, push::Dispatch};
+use state_chat_services::push::Dispatch;
+use state_machine::jobs::Job;
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep, timeout},

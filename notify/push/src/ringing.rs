@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use platform_log::Update;
-use state_machine::chat_invitations::{
+use state_chat_services::chat_invitations::{
     ChatInvitations,
     calls::{Event, MESSAGE_KIND},
 };

@@ -7,7 +7,7 @@ use notify_providers::{Providers, Setup};
 use platform_auth::{Reloadable, secret::Secret};
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::push::{self, Command};
+use state_chat_services::push::{self, Command};
 use tokio::sync::Mutex;
 
 use crate::{Config, ConfigError, mint};

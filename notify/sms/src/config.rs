@@ -4,7 +4,7 @@ use std::fmt;
 
 use notify_carriers::CarrierConfig;
 use serde::{Deserialize, Serialize};
-use state_machine::sms::Kind;
+use state_chat_services::sms::Kind;
 
 use crate::setup::Setup;
 

@@ -7,7 +7,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::sms::{
+use state_chat_services::sms::{
     Category, Channel, Digest, Kind, NewMessage,
     catalog::{self, Catalog, Entry},
 };

@@ -1,8 +1,8 @@
 //! SMS and voice messages: templates, routing between carriers, budgets and verification codes.
 //!
-//! Any node turns requests into commands of [`state_machine::sms`]. One node holds the dispatch
-//! job: it claims what is due, submits it through `notify-carriers`, and records what the carriers
-//! say. Numbers, texts and codes are readable only here, in memory, and are never logged.
+//! Any node turns requests into commands of [`state_chat_services::sms`]. One node holds the
+//! dispatch job: it claims what is due, submits it through `notify-carriers`, and records what the
+//! carriers say. Numbers, texts and codes are readable only here, in memory, and are never logged.
 //!
 //! | module | job |
 //! |---|---|
@@ -50,10 +50,8 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_machine::{
-    jobs::Jobs,
-    sms::{Channel, Command, Dispatch, Output, phones},
-};
+use state_chat_services::sms::{Channel, Command, Dispatch, Output, phones};
+use state_machine::jobs::Jobs;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub use self::{
@@ -180,7 +178,7 @@ impl Sms {
     }
 
     async fn submit(&self, command: &Command) -> Result<Output, Error> {
-        self.context.submit::<state_machine::sms::Sms>(command).await
+        self.context.submit::<state_chat_services::sms::Sms>(command).await
     }
 
     /// Reads rows with everything that any node has acknowledged.

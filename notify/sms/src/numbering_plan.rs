@@ -7,7 +7,7 @@ use rlibphonenumber::{
     NumberLengthType, PHONE_NUMBER_UTIL as PLANS, ParseError, PhoneNumber as ParsedNumber,
     PhoneNumberType, Region, ValidationError,
 };
-use state_machine::sms::Country;
+use state_chat_services::sms::Country;
 
 use crate::{country, number::NumberError};
 

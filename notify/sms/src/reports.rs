@@ -1,7 +1,7 @@
 //! What carriers say, as the log records it.
 
 use notify_carriers::{Fault, Inbound, ReceiptState};
-use state_machine::sms::{Answer, AttemptId, Cause, Delivery, Outcome, Receipt, Report};
+use state_chat_services::sms::{Answer, AttemptId, Cause, Delivery, Outcome, Receipt, Report};
 
 use crate::{number::PhoneNumber, setup::Setup};
 
@@ -102,7 +102,7 @@ fn of_reply(setup: &Setup, inbound: &Inbound) -> Option<Vec<Report>> {
 mod tests {
     use notify_carriers::Inbound;
     use serde_json::json;
-    use state_machine::sms::Report;
+    use state_chat_services::sms::Report;
 
     use super::of_reply;
     use crate::setup::tests::setup;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use state_machine::sms::{Attempt, Category, Cause, Channel, Country, Fallback, Kind, Progress};
+use state_chat_services::sms::{
+    Attempt, Category, Cause, Channel, Country, Fallback, Kind, Progress,
+};
 
 /// Traffic that a carrier takes.
 #[derive(Clone, Debug)]
@@ -64,7 +66,7 @@ pub(crate) fn choose<'a>(
 mod tests {
     use proto::time::LogTime;
     use serde_json::json;
-    use state_machine::sms::{Attempt, Category, Cause, Country, Fallback, Kind, Progress};
+    use state_chat_services::sms::{Attempt, Category, Cause, Country, Fallback, Kind, Progress};
 
     use super::{choose, order};
     use crate::setup::tests::setup;

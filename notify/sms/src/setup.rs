@@ -6,7 +6,7 @@ use std::{
 };
 
 use notify_carriers::{Carrier, CarrierConfig};
-use state_machine::sms::{
+use state_chat_services::sms::{
     Channel, Charge, Country,
     limits::{WINDOW_COUNT_MAX, Window},
 };

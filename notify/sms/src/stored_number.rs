@@ -2,7 +2,7 @@
 //! cannot be converted, so every spelling is looked up.
 
 use proto::{level::Level, store::View};
-use state_machine::sms::{opt_outs, phones};
+use state_chat_services::sms::{opt_outs, phones};
 
 use crate::{keys::Keys, number::PhoneNumber, numbering_plan};
 
@@ -51,14 +51,12 @@ mod tests {
         store::{Batch, Memory},
         time::LogTime,
     };
-    use state_machine::{
-        Domain, Machine,
-        chat::Chat,
-        sms::{
-            Command, Sms,
-            phones::{self, Authority, Binding},
-        },
+    use state_chat_services::sms::{
+        Command, Sms,
+        phones::{self, Authority, Binding},
     };
+    use state_machine::{Domain, Machine, chat::Chat};
+    use state_registry::DOMAINS;
 
     use super::of_account;
     use crate::{keys::Keys, number::PhoneNumber};
@@ -66,7 +64,9 @@ mod tests {
     fn apply<D: Domain>(rows: &mut Memory, command: &D::Command) {
         let command = state_machine::encode::<D>(command).unwrap();
         let mut changes = Batch::new();
-        Machine::default().apply(&*rows, LogTime(1), Level::MAX, &command, &mut changes).unwrap();
+        Machine::new(DOMAINS)
+            .apply(&*rows, LogTime(1), Level::MAX, &command, &mut changes)
+            .unwrap();
         rows.write(changes);
     }
 

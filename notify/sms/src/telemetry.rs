@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use platform_log::Update;
 use proto::error::ErrorCode;
-use state_machine::sms::{Country, Event, Status, counters};
+use state_chat_services::sms::{Country, Event, Status, counters};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::{Sms, setup::Setup};
@@ -36,7 +36,7 @@ pub(crate) fn count_refusal(code: ErrorCode) {
 
 /// Follows the log. Each event is counted by the node that submitted its command.
 pub(crate) async fn run(sms: &Sms) {
-    let mut updates = sms.context.log.subscribe::<state_machine::sms::Sms>();
+    let mut updates = sms.context.log.subscribe::<state_chat_services::sms::Sms>();
     let (mut ticks, mut half_spent, mut may_change) =
         (interval(BUDGETS_EVERY), BTreeSet::new(), true);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

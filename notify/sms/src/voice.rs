@@ -6,7 +6,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
-use state_machine::sms::{
+use state_chat_services::sms::{
     Category, Charge, Kind, NewMessage,
     calls::{CallLimits, CodeCall, Standby},
     limits::Window,
@@ -188,7 +188,7 @@ impl CodeRecipient<'_> {
 mod tests {
     use proto::{store::Memory, time::LogTime};
     use serde_json::{Value, json};
-    use state_machine::sms::{Channel, calls::CodeCall};
+    use state_chat_services::sms::{Channel, calls::CodeCall};
 
     use super::{Addressed, CodeRecipient, spoken};
     use crate::{

@@ -3,7 +3,7 @@
 use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation, jwk::Jwk};
 use platform_auth::LEEWAY_S;
 use serde_json::{Map, Value};
-use state_machine::operators::{Credential, ProviderClaims, Role};
+use state_operators::operators::{Credential, ProviderClaims, Role};
 
 use crate::config::OidcConfig;
 

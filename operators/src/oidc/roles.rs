@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use platform_http::Error;
 use proto::{error::ErrorCode, level::Level, store::View, time::LogTime};
-use state_machine::operators::{
+use state_operators::operators::{
     self, Command, Credential, Operator, Operators, ProviderClaims, Role,
 };
 

@@ -10,11 +10,11 @@ mod rest;
 
 use platform_auth::KeyGrant;
 use platform_http::Caller;
-use state_machine::{
+use state_operators::{
     operators::Operator,
-    stream_cards::stream_of,
     trail::{Actor, ActorKind},
 };
+use state_streams::stream_cards::stream_of;
 
 pub use self::pending::TrailNote;
 pub(crate) use self::{pending::PendingEntry, recorder::Recorder, rest::endpoints};

@@ -13,7 +13,7 @@ use platform_http::{
     client_address,
     rest::{BodyCopy, Decision, pairs},
 };
-use state_machine::trail::{Actor, ActorKind, Entry};
+use state_operators::trail::{Actor, ActorKind, Entry};
 
 use super::{Author, Recorder, decisions};
 

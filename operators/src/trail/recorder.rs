@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use platform_http::rate_limit::RequestLimits;
 use platform_log::LogClient;
 use proto::{id::NodeId, level::Level};
-use state_machine::trail::{ActorKind, Command, Entry, Outcome, Position, Share, Trail};
+use state_operators::trail::{ActorKind, Command, Entry, Outcome, Position, Share, Trail};
 use tokio::{
     sync::Notify,
     time::{Instant, sleep, timeout},

@@ -7,7 +7,7 @@ use platform_http::{
 };
 use platform_protojson::pb;
 use proto::time::LogTime;
-use state_machine::trail::{self, ActorKind, Entry, Filter, Outcome, Position};
+use state_operators::trail::{self, ActorKind, Entry, Filter, Outcome, Position};
 
 use crate::{Shared, accounts::authorize};
 

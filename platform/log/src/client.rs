@@ -11,7 +11,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::{Domain, Growth as _, State};
+use state_machine::{Domain, Growth as _, Registry, State};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use crate::{
@@ -83,8 +83,12 @@ impl LogClient {
 
     /// A client of a new [`MemoryLog`].
     #[must_use]
-    pub fn in_memory(node: NodeId, clock: impl Fn() -> LogTime + Send + Sync + 'static) -> Self {
-        MemoryLog::start(node, clock).1
+    pub fn in_memory(
+        domains: Registry,
+        node: NodeId,
+        clock: impl Fn() -> LogTime + Send + Sync + 'static,
+    ) -> Self {
+        MemoryLog::start(domains, node, clock).1
     }
 
     /// A client of a new log in this node's memory, with the cluster's clock. It holds the work
@@ -92,7 +96,11 @@ impl LogClient {
     #[must_use]
     pub fn node_local(&self) -> Self {
         let cluster = self.clone();
-        Self::in_memory(self.node(), move || cluster.log_time())
+        Self::in_memory(self.domains(), self.node(), move || cluster.log_time())
+    }
+
+    pub(crate) fn domains(&self) -> Registry {
+        self.0.dispatcher.domains
     }
 
     /// Submits a command at once, after those that this node submitted before. The future ends when
@@ -235,11 +243,7 @@ impl fmt::Debug for LogClient {
 /// The span from a proposal to its outcome. It names the domain, and nothing of the command.
 pub(crate) fn proposal_span<D: Domain>() -> Span {
     let mut span = Span::child("propose");
-
-    // The released values begin with `state::`, which saved queries of traces rely on.
-    let path = std::any::type_name::<D>();
-    let in_crate = path.strip_prefix("state_machine::").unwrap_or(path);
-    span.set("stoa.domain", format_args!("state::{in_crate}"));
+    span.set("stoa.domain", D::TRACE_NAME);
     span
 }
 

@@ -8,7 +8,7 @@ use std::{
 
 use parking_lot::Mutex;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::{Events, State};
+use state_machine::{Events, Registry, State};
 use tokio::sync::{Notify, oneshot};
 
 use crate::{Outcome, Replica, replica::Versioned};
@@ -51,6 +51,8 @@ pub(crate) trait Subscriber: Send + Sync {
 
 /// Receives the log's events for a [`crate::LogClient`].
 pub struct Dispatcher {
+    /// Those of its replica.
+    pub(crate) domains: Registry,
     /// The apply thread's state, which may be ahead of the events.
     latest: Arc<Mutex<Versioned>>,
     stream: Mutex<Stream>,
@@ -81,6 +83,7 @@ impl Dispatcher {
     #[must_use]
     pub fn of(replica: &Replica) -> Arc<Self> {
         Arc::new(Self {
+            domains: replica.machine.domains(),
             latest: Arc::clone(&replica.latest),
             stream: Mutex::default(),
             pending: Mutex::default(),

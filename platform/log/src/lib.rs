@@ -10,9 +10,10 @@
 //! use proto::room::{Command, RoomSettings, command::Action};
 //! use proto::{id::NodeId, time::LogTime};
 //! use state_machine::rooms::Rooms;
+//! use state_registry::DOMAINS;
 //!
 //! # #[tokio::main(flavor = "current_thread")] async fn main() {
-//! let log = LogClient::in_memory(NodeId(1), || LogTime(0));
+//! let log = LogClient::in_memory(DOMAINS, NodeId(1), || LogTime(0));
 //! let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
 //! log.submit::<Rooms>(&Command { room: "hall".into(), action }).await.unwrap();
 //! assert_eq!(log.state().rooms.count(), 1);

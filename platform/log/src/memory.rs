@@ -18,6 +18,7 @@ use proto::{
     store::{Batch, Memory, View},
     time::LogTime,
 };
+use state_machine::Registry;
 
 use crate::{Dispatcher, Log, LogClient, LogEvent, Replica, timers::TICK};
 
@@ -35,10 +36,11 @@ pub struct MemoryLog {
 impl MemoryLog {
     /// An empty log at the highest level, and its client.
     pub fn start(
+        domains: Registry,
         node: NodeId,
         clock: impl Fn() -> LogTime + Send + Sync + 'static,
     ) -> (Arc<Self>, LogClient) {
-        let replica = Replica::default();
+        let replica = Replica::new(domains);
         let dispatcher = Dispatcher::of(&replica);
         let log = Arc::new(Self {
             node,

@@ -8,7 +8,7 @@ use proto::{
     store::{Batch, View},
     time::LogTime,
 };
-use state_machine::{Applied, Machine, RestoreError, State, Unreadable};
+use state_machine::{Applied, Machine, Registry, RestoreError, State, Unreadable};
 
 /// A snapshot of the state, numbered so that readers never step back.
 #[derive(Clone, Debug, Default)]
@@ -18,9 +18,9 @@ pub(crate) struct Versioned {
 }
 
 /// This node's only copy of the replicated state.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Replica {
-    machine: Machine,
+    pub(crate) machine: Machine,
     version: u64,
     pub(crate) latest: Arc<Mutex<Versioned>>,
 }
@@ -33,12 +33,18 @@ pub struct Outcome {
 }
 
 impl Replica {
+    /// An empty replica of these domains.
+    #[must_use]
+    pub fn new(domains: Registry) -> Self {
+        Self { machine: Machine::new(domains), version: 0, latest: Arc::default() }
+    }
+
     /// Loads the state, at startup or after a snapshot replaced the rows.
     ///
     /// # Errors
     /// A row is damaged, or was written by a later program.
     pub fn restore(&mut self, rows: &dyn View) -> Result<(), RestoreError> {
-        self.machine = Machine::restore(rows)?;
+        self.machine = Machine::restore(self.machine.domains(), rows)?;
         self.publish();
         Ok(())
     }

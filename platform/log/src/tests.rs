@@ -11,11 +11,12 @@ use proto::{
     room::{Command, Reject, RoomSettings, command::Action},
     time::LogTime,
 };
+use state_chat_services::chat_invitations::calls;
 use state_machine::{
     chat::Chat,
-    chat_invitations::calls,
     rooms::{RoomTransactions, Rooms},
 };
+use state_registry::DOMAINS;
 
 use crate::{
     CommandSender, LogClient, MemoryLog, Screening, SubmitError, Submitted, Subscription, Update,
@@ -25,7 +26,7 @@ use crate::{
 /// A log whose clock is the runtime's.
 pub(crate) fn start() -> (Arc<MemoryLog>, LogClient) {
     let began = tokio::time::Instant::now();
-    MemoryLog::start(NodeId(1), move || LogTime(0) + began.elapsed())
+    MemoryLog::start(DOMAINS, NodeId(1), move || LogTime(0) + began.elapsed())
 }
 
 /// Lets the runtime's paused clock run, with all timers on the way.

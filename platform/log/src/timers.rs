@@ -116,7 +116,8 @@ fn due(log: &LogClient, now: LogTime) -> Vec<Vec<u8>> {
     let mut due = Vec::new();
     // Unreadable rows stop the node.
     let _ = log.view(&mut |rows| {
-        due = state_machine::due(&Tick { now, level, leader, reachable, state, rows });
+        due =
+            state_machine::due(log.domains(), &Tick { now, level, leader, reachable, state, rows });
     });
     due
 }
@@ -127,6 +128,7 @@ mod tests {
 
     use proto::id::NodeId;
     use state_machine::jobs::{self, JobKind, Jobs, Policy};
+    use state_registry::DOMAINS;
 
     use super::*;
     use crate::tests::{pass, start};
@@ -154,7 +156,7 @@ mod tests {
     async fn an_idle_node_looks_only_at_idle_ticks() {
         let looks = Arc::new(AtomicU64::new(0));
         let counter = Arc::clone(&looks);
-        let _log = LogClient::in_memory(NodeId(1), move || {
+        let _log = LogClient::in_memory(DOMAINS, NodeId(1), move || {
             counter.fetch_add(1, Ordering::Relaxed);
             LogTime(0)
         });
@@ -195,7 +197,9 @@ mod tests {
     async fn an_idle_node_notices_a_step_of_its_clock() {
         let now = Arc::new(AtomicU64::new(0));
         let clock = Arc::clone(&now);
-        let log = LogClient::in_memory(NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
+        let log = LogClient::in_memory(DOMAINS, NodeId(1), move || {
+            LogTime(clock.load(Ordering::Relaxed))
+        });
         put_job(&log, Duration::from_secs(60)).await;
         pass(IDLE_TICK + TICK).await;
 

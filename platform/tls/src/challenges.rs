@@ -5,10 +5,8 @@ use aws_lc_rs::digest::{SHA256, digest};
 use platform_log::LogClient;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::{crypto::aws_lc_rs::sign::any_supported_type, sign::CertifiedKey};
-use state_machine::{
-    certificates::{AcmeOrder, Challenge, Progress},
-    jobs::{Job, JobKind as _},
-};
+use state_cluster::certificates::{AcmeOrder, Challenge, Progress};
+use state_machine::jobs::{Job, JobKind as _};
 
 /// The progress of every unfinished order, running ones first.
 pub(crate) fn open_orders(log: &LogClient) -> Vec<Progress> {

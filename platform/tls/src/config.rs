@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use hyper::Uri;
 use instant_acme::LetsEncrypt;
 use serde::{Deserialize, Serialize};
-use state_machine::certificates::Subject;
+use state_cluster::certificates::Subject;
 use url::Host;
 
 use crate::identity::{self, Identity, Leaf};

@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result};
 use mesh::Mesh;
 use platform_log::LogClient;
 use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
-use state_machine::certificates::Certificates;
+use state_cluster::certificates::Certificates;
 use tokio::{net::TcpListener, sync::watch, task::spawn_blocking, time::sleep};
 
 use crate::{

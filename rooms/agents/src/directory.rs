@@ -6,7 +6,7 @@ use bytes::Bytes;
 use mesh::{Channel, Mesh};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
-use state_machine::agents::JobKey;
+use state_calls::agents::JobKey;
 use tokio::time::Instant;
 
 use crate::worker::Worker;

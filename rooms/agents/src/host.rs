@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use platform_auth::Description;
 use proto::id::{Identity, NodeId};
-use state_machine::agents::{AgentTable, Job, JobAction, JobKey, Outcome, WorkerSocket};
+use state_calls::agents::{AgentTable, Job, JobAction, JobKey, Outcome, WorkerSocket};
 use tokio::time::Instant;
 
 use crate::{counters, worker::Worker};

@@ -1,6 +1,6 @@
 //! Agent workers: who is connected to which node, and who is offered which job.
 //!
-//! Dispatches and jobs are replicated, by [`state_machine::agents`]. Workers are not: each node
+//! Dispatches and jobs are replicated, by [`state_calls::agents`]. Workers are not: each node
 //! tells the others about its own. The leader chooses a worker for each waiting job, and that
 //! worker's node asks it. When the worker accepts, the node writes the assignment to the log, and
 //! sends it only after that. Messages between nodes may be lost, and two leaders may offer one job:

@@ -12,13 +12,11 @@ use proto::{
     time::LogTime,
 };
 use rooms_signal::livekit::{convert, unknown_enums};
-use state_machine::{
-    State,
-    agents::{
-        AgentTable, Assignment, Dispatch, DispatchSpec, Job, JobType, Outcome, Pool, RestartPolicy,
-        Status,
-    },
+use state_calls::agents::{
+    AgentTable, Assignment, Dispatch, DispatchSpec, Job, JobType, Outcome, Pool, RestartPolicy,
+    Status,
 };
+use state_machine::State;
 
 use crate::host::Report;
 

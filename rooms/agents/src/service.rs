@@ -8,7 +8,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state_machine::agents::{
+use state_calls::agents::{
     AgentTable, Agents, Command, Event, Job, JobAction, JobKey, Pool, Status, WorkerSocket,
     check_pool,
 };

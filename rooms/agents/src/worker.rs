@@ -2,7 +2,7 @@
 
 use proto::{id::NodeId, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state_machine::agents::{Job, Pool, Status};
+use state_calls::agents::{Job, Pool, Status};
 
 /// A registered worker. Nodes send it to each other as postcard.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

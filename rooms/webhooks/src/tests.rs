@@ -26,6 +26,7 @@ use proto::{
 use rooms_signal::fixtures;
 use serde_json::{Value, json};
 use state_machine::rooms::Rooms;
+use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::Semaphore};
 
 use super::*;
@@ -98,7 +99,7 @@ async fn receive(State(state): State<Receiver>, headers: HeaderMap, body: Bytes)
 }
 
 fn log_at(level: Level) -> (Arc<MemoryLog>, LogClient) {
-    let (memory, log) = MemoryLog::start(NodeId(1), || LogTime(NOW_S * 1_000));
+    let (memory, log) = MemoryLog::start(DOMAINS, NodeId(1), || LogTime(NOW_S * 1_000));
     memory.set_level(level);
     (memory, log)
 }
@@ -235,7 +236,7 @@ async fn an_event_that_cannot_be_delivered_grows_too_old() {
         let now = Arc::new(AtomicU64::new(0));
         let clock = Arc::clone(&now);
         let (memory, log) =
-            MemoryLog::start(NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
+            MemoryLog::start(DOMAINS, NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
         memory.set_level(level);
         let webhooks = start(&[&back_end.url], &log);
         webhooks.notify(WebhookKind::RoomStarted, &fixtures::room("a"), None, None);

@@ -13,8 +13,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
+use state_machine::key;
 
-use crate::{erasures, key};
+use crate::erasures;
 
 /// The longest id of a gift or an envelope, and the longest kind of a gift.
 const ID_BYTES_MAX: usize = 64;

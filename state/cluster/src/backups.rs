@@ -2,13 +2,11 @@
 
 use alloc::vec::Vec;
 
-use proto::{error::NodeError, level::Level, store::View, time::LogTime};
+use proto::{error::NodeError, level::Level, store::View};
 use serde::{Deserialize, Serialize};
+pub use state_machine::backup_table::StoredBackup;
+use state_machine::{Domain, Growth, Table, Transaction, backup_table, backup_table::LAST};
 
-use crate::{Domain, Table, Transaction};
-
-/// One row.
-const LAST: Table<StoredBackup> = Table::of::<Backups>(0);
 /// The newest backups, by index and sum.
 const RECORDED: Table<BackupMark> = Table::of::<Backups>(1);
 /// Hourly backups to one location leave room for a monthly one to another.
@@ -16,15 +14,6 @@ const RECORDED_MAX: usize = 1_024;
 
 /// What the keys of the rows begin with that [`has_recorded`] reads.
 pub const RECORDED_PREFIX: [u8; 3] = RECORDED.prefix();
-
-/// A whole backup, which a leader has confirmed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredBackup {
-    /// When it was reported, by the wall clock: monitoring compares it with its own.
-    pub at: LogTime,
-    /// The last log entry in it.
-    pub index: u64,
-}
 
 /// Tells a backup from those of a clone, whose log may be just as long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +48,8 @@ pub enum Command {
 pub struct Backups;
 
 impl Domain for Backups {
-    const TAG: u8 = 36;
+    const TAG: u8 = backup_table::TAG;
+    const TRACE_NAME: &'static str = "state::backups::Backups";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -86,6 +76,12 @@ impl Domain for Backups {
     }
 }
 
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
+    }
+}
+
 /// Whether a backup is part of this history, or too old to tell.
 #[must_use]
 pub fn has_recorded(rows: &dyn View, backup: BackupMark) -> bool {
@@ -95,18 +91,17 @@ pub fn has_recorded(rows: &dyn View, backup: BackupMark) -> bool {
     is_forgotten || recorded.contains(&backup)
 }
 
-pub(crate) fn last(rows: &dyn View) -> Option<StoredBackup> {
-    LAST.get(rows, &[])
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{BackupMark, Backups, Command, LogTime, RECORDED_MAX, StoredBackup, has_recorded};
-    use crate::{State, tests::Replica};
+    use proto::time::LogTime;
+    use state_machine::{State, testing::Replica};
+    use state_registry::DOMAINS;
+
+    use super::{BackupMark, Backups, Command, RECORDED_MAX, StoredBackup, has_recorded};
 
     #[test]
     fn the_backup_that_goes_furthest_is_remembered_over_a_restart() {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         let backups = [(1, 10), (2, 30), (3, 20)];
         let backups = backups.map(|(at, index)| StoredBackup { at: LogTime(at), index });
         for backup in backups {
@@ -119,7 +114,7 @@ mod tests {
 
     #[test]
     fn a_later_backup_does_not_stand_for_one_that_a_copy_of_the_cluster_has_made() {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         let record = |replica: &mut Replica, index| {
             let backup = StoredBackup { at: LogTime(1), index };
             replica.apply::<Backups>(&Command::Record { backup, sum: 7, is_whole: true }).unwrap();

@@ -105,15 +105,17 @@ pub struct Dispatch {
 
 /// The dispatches of one room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RoomDispatches {
-    pub(crate) room: RoomName,
+pub struct RoomDispatches {
+    /// The room.
+    pub room: RoomName,
     /// The room has yet to get the dispatch of the unnamed agent. That is made only when such a
     /// worker exists, so that rooms cost nothing here in a cluster without one.
-    pub(crate) awaits_default: bool,
-    pub(crate) dispatches: Vec<Dispatch>,
+    pub awaits_default: bool,
+    /// Those that it has.
+    pub dispatches: Vec<Dispatch>,
     /// Agent name and deployment of the last dispatches that were deleted. Tokens that name them
     /// are still around, and must not bring them back.
-    pub(crate) deleted: Vec<(String, String)>,
+    pub deleted: Vec<(String, String)>,
 }
 
 /// Names a job.
@@ -256,7 +258,7 @@ impl Job {
     }
 
     /// Whether its agent is overdue, in joining, in coming back or in leaving.
-    pub(crate) fn is_expired(&self, now: LogTime) -> bool {
+    pub fn is_expired(&self, now: LogTime) -> bool {
         match &self.status {
             Status::Running(assignment) => assignment.deadline().is_some_and(|at| at <= now),
             Status::Stopping { until, .. } => *until <= now,

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The tag of the agent domain.
-pub(crate) const TAG: u8 = 19;
+pub const TAG: u8 = 19;
 
 const POOLS: Table<Pool> = Table::with_tag(TAG, 0);
 /// By room.
@@ -20,7 +20,7 @@ const DISPATCHES: Table<RoomDispatches> = Table::with_tag(TAG, 1);
 /// By room and id.
 const JOBS: Table<Job> = Table::with_tag(TAG, 2);
 /// How many ids were made, under the empty key.
-pub(crate) const ID_COUNT: Table<u64> = Table::with_tag(TAG, 3);
+pub const ID_COUNT: Table<u64> = Table::with_tag(TAG, 3);
 
 /// Every pool, dispatch and job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -106,12 +106,13 @@ impl AgentTable {
         self.waiting.iter().filter_map(|(_, key)| self.jobs.get(key))
     }
 
-    pub(crate) fn job_count(&self) -> usize {
+    /// The number of jobs in all rooms.
+    pub fn job_count(&self) -> usize {
         self.jobs.len()
     }
 
     /// The row of a room, or what a room without one has.
-    pub(crate) fn row(&self, room: &RoomName) -> RoomDispatches {
+    pub fn row(&self, room: &RoomName) -> RoomDispatches {
         self.rooms.get(room).cloned().unwrap_or_else(|| RoomDispatches {
             room: room.clone(),
             awaits_default: true,
@@ -135,34 +136,40 @@ impl AgentTable {
     }
 }
 
-pub(crate) fn put_pool(tx: &mut Transaction<'_>, pool: Pool) {
+/// Stores a pool.
+pub fn put_pool(tx: &mut Transaction<'_>, pool: Pool) {
     POOLS.put(tx, &pool_key(&pool), &pool);
     tx.state_mut().agents.pools.insert(pool);
 }
 
-pub(crate) fn remove_pool(tx: &mut Transaction<'_>, pool: &Pool) {
+/// Removes a pool.
+pub fn remove_pool(tx: &mut Transaction<'_>, pool: &Pool) {
     POOLS.remove(tx, &pool_key(pool));
     tx.state_mut().agents.pools.remove(pool);
 }
 
-pub(crate) fn put_dispatches(tx: &mut Transaction<'_>, row: RoomDispatches) {
+/// Stores a room's dispatches.
+pub fn put_dispatches(tx: &mut Transaction<'_>, row: RoomDispatches) {
     DISPATCHES.put(tx, &key(&[row.room.as_str()]), &row);
     tx.state_mut().agents.rooms.insert(row.room.clone(), row);
 }
 
-pub(crate) fn remove_dispatches(tx: &mut Transaction<'_>, room: &RoomName) {
+/// Removes a room's dispatches.
+pub fn remove_dispatches(tx: &mut Transaction<'_>, room: &RoomName) {
     if tx.state().agents.rooms.contains_key(room) {
         DISPATCHES.remove(tx, &key(&[room.as_str()]));
         tx.state_mut().agents.rooms.remove(room);
     }
 }
 
-pub(crate) fn put_job(tx: &mut Transaction<'_>, job: Job) {
+/// Stores a job.
+pub fn put_job(tx: &mut Transaction<'_>, job: Job) {
     JOBS.put(tx, &key(&[job.key.room.as_str(), &job.key.id]), &job);
     tx.state_mut().agents.insert_job(job);
 }
 
-pub(crate) fn remove_job(tx: &mut Transaction<'_>, job: &JobKey) {
+/// Removes a job.
+pub fn remove_job(tx: &mut Transaction<'_>, job: &JobKey) {
     JOBS.remove(tx, &key(&[job.room.as_str(), &job.id]));
     tx.state_mut().agents.remove_job(job);
 }

@@ -18,7 +18,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use state_chat::KeyedRequest;
 
 use crate::{
-    DOMAINS, Domain, Tick, Transaction,
+    Domain, Tick, Transaction,
     jobs::{self, JobKind, Jobs, Policy},
 };
 
@@ -48,6 +48,7 @@ impl JobKind for EndLiveChat {
 
 impl Domain for Chat {
     const TAG: u8 = 1;
+    const TRACE_NAME: &'static str = "state::chat::Chat";
     type Command = Command;
     type Output = Reply;
     type Reject = Reject;
@@ -68,7 +69,7 @@ impl Domain for Chat {
             let command = Command { action: command.action.split_guard().1, ..command };
             let change =
                 ChatChange { command: &command, reply: &output.reply, events: &output.events };
-            DOMAINS.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
+            tx.domains.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
         }
         // Many messages are scheduled for the same full hour, and one `Expire` sends only some.
         let is_scheduling =
@@ -108,7 +109,10 @@ impl Domain for Chat {
 }
 
 /// Runs `apply` unless a request has succeeded before, and returns the output of the first time.
-pub(crate) fn apply_once<T: Serialize + DeserializeOwned>(
+///
+/// # Errors
+/// Those of `apply`, or the key was used for another request.
+pub fn apply_once<T: Serialize + DeserializeOwned>(
     tx: &mut Transaction<'_>,
     request: &KeyedRequest,
     apply: impl FnOnce(&mut Transaction<'_>) -> Result<T, NodeError>,
@@ -124,10 +128,10 @@ pub(crate) fn apply_once<T: Serialize + DeserializeOwned>(
 }
 
 /// Has the domains follow changes that no chat command has made, as if housekeeping had.
-pub(crate) fn follow_housekeeping(tx: &mut Transaction<'_>, events: &[Event]) {
+pub fn follow_housekeeping(tx: &mut Transaction<'_>, events: &[Event]) {
     let command = housekeeping();
     let change = ChatChange { command: &command, reply: &Reply::Done, events };
-    DOMAINS.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
+    tx.domains.iter().for_each(|domain| (domain.follow_chat)(tx, &change));
 }
 
 fn is_housekeeping_due(rows: &dyn View, at: LogTime) -> bool {

@@ -7,7 +7,7 @@ use proto::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{Growth, State, Transaction, chat::ChatChange};
+use crate::{Growth, State, Transaction, chat::ChatChange, losses::Loss};
 
 /// Most commands are shorter; a vector that grows is copied each time.
 const COMMAND_BYTES_USUAL: usize = 512;
@@ -16,6 +16,8 @@ const COMMAND_BYTES_USUAL: usize = 512;
 pub trait Domain: 'static {
     /// The first byte of its commands, below [`proto::level::CLUSTER_TAG`]. Never reused.
     const TAG: u8;
+    /// The value of `stoa.domain` in traces. Saved queries rely on it, so it outlasts a rename.
+    const TRACE_NAME: &'static str;
 
     /// A change. Ids and randomness travel in it. Its encoding is stored: a new variant comes last,
     /// and needs a new level.
@@ -48,6 +50,9 @@ pub trait Domain: 'static {
 
     /// Reacts to a change of an egress, within the transaction that made it.
     fn follow_egress(_tx: &mut Transaction<'_>, _egress: &proto::egress::Egress) {}
+
+    /// Reacts to a stored object that was lost or found again, within the transaction that says so.
+    fn follow_loss(_tx: &mut Transaction<'_>, _loss: &Loss) {}
 
     /// Removes a part of what the domain holds of people whose accounts are deleted, and whose
     /// messages are empty. It is called again with what it returns, at first with nothing, until it

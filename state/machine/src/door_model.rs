@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 /// for a restart, and too short to reach into the next meeting.
 pub const MEETING_KEPT_FOR: Duration = Duration::from_secs(10 * 60);
 /// The waiting room of a room that is not used stays on for this long, as long as a link can last.
-pub(crate) const WAITING_ROOM_KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
+pub const WAITING_ROOM_KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
 
 /// The door of one room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,9 +29,9 @@ pub struct Door {
     /// Its breakout rooms, which open and close like others as people come and go.
     pub breakouts: Vec<Breakout>,
     /// How many [`Visitor`] rows it has.
-    pub(crate) visitors: usize,
+    pub visitors: usize,
     /// Since when the room is closed.
-    pub(crate) closed_at: Option<LogTime>,
+    pub closed_at: Option<LogTime>,
 }
 
 impl Door {
@@ -54,12 +54,12 @@ impl Door {
     }
 
     /// Whether it holds anything that ends with the meeting.
-    pub(crate) fn has_meeting(&self) -> bool {
+    pub fn has_meeting(&self) -> bool {
         self.locked || self.visitors > 0 || !self.breakouts.is_empty()
     }
 
     /// When it next forgets something.
-    pub(crate) fn expires_at(&self) -> Option<LogTime> {
+    pub fn expires_at(&self) -> Option<LogTime> {
         let kept_for = if self.has_meeting() { MEETING_KEPT_FOR } else { WAITING_ROOM_KEPT_FOR };
         Some(self.closed_at? + kept_for)
     }

@@ -1,12 +1,17 @@
 //! All doors, in memory: every join looks for one.
 
-use proto::{id::RoomName, store::View, time::LogTime};
+use proto::{
+    id::{Identity, RoomName},
+    room::Participant,
+    store::View,
+    time::LogTime,
+};
 use state_rooms::shared::{SharedMap, SharedSet};
 
-use crate::{Table, Transaction, door_model::Door, key};
+use crate::{State, Table, Transaction, door_model::Door, key};
 
 /// The tag of the door domain.
-pub(crate) const TAG: u8 = 25;
+pub const TAG: u8 = 25;
 
 /// By room.
 const DOORS: Table<Door> = Table::with_tag(TAG, 0);
@@ -17,6 +22,36 @@ pub struct DoorTable {
     doors: SharedMap<RoomName, Door>,
     /// The first to expire first; derived from `doors`.
     expiries: SharedSet<(LogTime, RoomName)>,
+}
+
+impl Door {
+    /// Somebody who is connected to the main room or to a breakout room, with that room.
+    #[must_use]
+    pub fn participant<'a>(
+        &'a self,
+        state: &'a State,
+        identity: &Identity,
+    ) -> Option<(&'a RoomName, &'a Participant)> {
+        self.sessions(state, identity).next()
+    }
+
+    /// As [`Self::participant`], for every room: with two tabs or devices, one can be in several.
+    pub fn sessions<'a>(
+        &'a self,
+        state: &'a State,
+        identity: &Identity,
+    ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
+        self.appearances(state, identity).filter(|(_, who)| !who.kind.is_forwarded())
+    }
+
+    /// As [`Self::sessions`], and also where somebody is forwarded to.
+    pub fn appearances<'a>(
+        &'a self,
+        state: &'a State,
+        identity: &Identity,
+    ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
+        self.rooms().filter_map(move |room| Some((room, state.rooms.participant(room, identity)?)))
+    }
 }
 
 impl DoorTable {
@@ -46,23 +81,25 @@ impl DoorTable {
     }
 
     /// Whether a room has the name of a breakout room, and its meeting does not list it.
-    pub(crate) fn is_ended_breakout(&self, room: &RoomName) -> bool {
+    pub fn is_ended_breakout(&self, room: &RoomName) -> bool {
         room.is_breakout_name() && self.of(room).is_none_or(|door| door.room == *room)
     }
 
-    pub(crate) fn count(&self) -> usize {
+    /// The number of doors.
+    pub fn count(&self) -> usize {
         self.doors.len()
     }
 
     /// How many rooms that are named like breakout rooms of this room's meeting have a door of
     /// their own.
-    pub(crate) fn count_strays(&self, room: &RoomName) -> usize {
+    pub fn count_strays(&self, room: &RoomName) -> usize {
         let prefix = room.breakout_prefix();
         let from_prefix = self.doors.range(RoomName::from(prefix.as_str())..);
         from_prefix.take_while(|(name, _)| name.as_str().starts_with(&prefix)).count()
     }
 
-    pub(crate) fn due(&self, now: LogTime) -> impl Iterator<Item = &RoomName> {
+    /// The rooms whose doors have expired.
+    pub fn due(&self, now: LogTime) -> impl Iterator<Item = &RoomName> {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, room)| room)
     }
 
@@ -79,7 +116,7 @@ impl DoorTable {
 }
 
 /// Stores a door, or forgets one that has nothing to remember.
-pub(crate) fn save(tx: &mut Transaction<'_>, door: Door) {
+pub fn save(tx: &mut Transaction<'_>, door: Door) {
     let key = key(&[door.room.as_str()]);
     tx.state_mut().doors.remove(&door.room);
     if door.waiting_room || door.has_meeting() {

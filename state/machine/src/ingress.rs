@@ -5,10 +5,10 @@ use core::time::Duration;
 
 use proto::{
     egress::Target,
-    id::{IngressId, RoomName},
+    id::{IngressId, RoomName, StreamName},
     ingress::{
         Action, Command, Event, EventKind, Ingress, IngressFault, IngressParticipant, Input,
-        Reject, SHARED_BYTES_MAX,
+        Reject, SHARED_BYTES_MAX, ViewerAccess,
     },
     level::Level,
     room,
@@ -22,7 +22,6 @@ use crate::{
     rooms::{RoomEvent, Rooms},
     snapshot::{self, INGRESS},
     standings::Derivation,
-    stream_bans,
 };
 
 /// Ingresses whose access expires in one tick at most.
@@ -44,6 +43,7 @@ pub struct Ingresses;
 
 impl Domain for Ingresses {
     const TAG: u8 = 3;
+    const TRACE_NAME: &'static str = "state::ingress::Ingresses";
     type Command = Command;
     /// The ingress after the command, unless it is unknown or deleted.
     type Output = Option<Box<Ingress>>;
@@ -87,9 +87,12 @@ impl Domain for Ingresses {
 }
 
 /// Ends the ingresses that play a stream with the right of a viewer who is banned from it.
-pub(crate) fn follow_ban(tx: &mut Transaction<'_>, ban: &stream_bans::Target) {
+pub fn follow_ban(
+    tx: &mut Transaction<'_>,
+    ban_names: &dyn Fn(&StreamName, &ViewerAccess) -> bool,
+) {
     let is_banned = |ingress: &&Ingress| {
-        ingress.viewed_stream().is_some_and(|(stream, access)| ban.names(stream, access))
+        ingress.viewed_stream().is_some_and(|(stream, access)| ban_names(stream, access))
     };
     let banned = tx.state().ingresses.ingresses().filter(is_banned);
     for command in banned.map(end_access).collect::<Vec<_>>() {
@@ -105,7 +108,7 @@ fn end_access(ingress: &Ingress) -> Command {
 
 /// Deletes the ingresses that participants made for breakout rooms which have ended. No later room
 /// has their names.
-pub(crate) fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) {
+pub fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) {
     if ended.is_empty() {
         return;
     }
@@ -119,7 +122,7 @@ pub(crate) fn end_with_breakouts(tx: &mut Transaction<'_>, ended: &[&RoomName]) 
 
 /// Deletes the ingresses of a meeting that were made with a token which an ending has reached.
 /// Their keys would pass any door.
-pub(crate) fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
+pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
     let has_maker_ended = |id: &IngressId| {
         let maker = INGRESS_MAKERS.maker_of(tx, id.as_str());
         let lineage = INGRESS_MAKERS.lineage_of(tx, id.as_str());

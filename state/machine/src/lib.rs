@@ -1,91 +1,70 @@
-//! The replicated state machine: one [`Domain`] for each capability, under one applied index.
+//! The core of the replicated state machine, which has one [`Domain`] for each capability.
 //!
 //! A domain states its commands, outputs and events, and applies a command within a
 //! [`Transaction`]. This crate has no I/O, clock or randomness and does not know raft:
 //! `platform-log` submits commands and delivers the results. docs/capabilities.md shows how to add
 //! a domain.
 //!
+//! An edit here recompiles most of the program. So it has only the domains that those of several
+//! parts call. The others are in the crates beside it, which do not use each other, and
+//! `state-registry` lists them all.
+//!
 //! Codemap: `domain` the trait and the command encoding; `machine` dispatch by tag; `transaction`;
-//! `table` typed rows; `snapshot` the state kept in memory; `growth` what a full disk refuses; then
-//! one module for each domain.
+//! `table` typed rows; `snapshot` the state kept in memory; `growth` what a full disk refuses;
+//! `testing` a replica for tests. The domains are `rooms`, `chat`, `egress`, `ingress`, `jobs`,
+//! `outbox`, `callbacks`, `blobs` and `files`. The other modules have rows and types of domains
+//! elsewhere, which the state in memory or a second crate needs.
 #![no_std]
 extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
-mod agent_model;
-mod agent_table;
-pub mod agents;
-pub mod audience;
-pub mod backups;
+pub mod agent_model;
+pub mod agent_table;
+pub mod backup_table;
 pub mod blobs;
-pub mod board;
-pub mod call_history;
+pub mod call_message;
 pub mod callbacks;
-pub mod certificates;
 pub mod chat;
-pub mod chat_invitations;
-pub mod data_blobs;
+pub mod dates;
 mod domain;
-mod door_model;
-mod door_table;
-pub mod doors;
+pub mod door_model;
+pub mod door_table;
 pub mod egress;
-pub mod envelopes;
-pub mod erasures;
-pub mod exports;
+pub mod erasure_table;
 pub mod files;
-pub mod forwarding;
-pub mod gifts;
 mod growth;
 pub mod ingress;
 pub mod jobs;
-pub mod joins;
-pub mod library;
-pub mod links;
-mod losses;
+pub mod losses;
 mod machine;
-mod makers;
-pub mod mixes;
-pub mod notes;
-pub mod objects;
-pub mod operators;
+pub mod makers;
+pub mod operator_table;
 pub mod outbox;
-pub mod push;
-pub mod recordings;
-pub mod reports;
 pub mod rooms;
-pub mod shares;
-pub mod sms;
-mod snapshot;
-mod standing_table;
+pub mod snapshot;
+pub mod standing_table;
 pub mod standings;
-pub mod stream_bans;
-pub mod stream_cards;
-pub mod stream_sessions;
-pub mod stream_viewers;
-mod table;
-pub mod tasks;
-#[cfg(test)]
-mod tests;
-pub mod trail;
+pub mod table;
+pub mod testing;
 mod transaction;
+pub mod web_push;
 
 pub use state_rooms::RestoreError;
 
-use self::machine::Registration;
 pub use self::{
     domain::{Domain, Tick, Unreadable, encode},
     growth::Growth,
-    machine::{Applied, Machine, due, rehearse},
+    machine::{Applied, Machine, Registration, Registry, due, rehearse},
     snapshot::State,
     table::{Table, key},
     transaction::{Events, Transaction},
 };
 
-/// Every domain, in the order in which they follow room events. The outbox comes first, so that the
-/// webhook of a cause precedes those of its effects.
-const DOMAINS: &[Registration] = &[
+/// The domains of this crate, for its unit tests, which cannot link `state-registry`. A test in
+/// which other domains must follow belongs to that crate.
+#[cfg(test)]
+const CORE_DOMAINS: Registry = &[
     Registration::of::<outbox::Outbox>(),
     Registration::of::<rooms::Rooms>(),
     Registration::of::<rooms::RoomTransactions>(),
@@ -93,38 +72,7 @@ const DOMAINS: &[Registration] = &[
     Registration::of::<egress::Egresses>(),
     Registration::of::<ingress::Ingresses>(),
     Registration::of::<jobs::Jobs>(),
-    Registration::of::<notes::Notes>(),
-    Registration::of::<certificates::Certificates>(),
-    Registration::of::<joins::Joins>(),
     Registration::of::<callbacks::Callbacks>(),
-    Registration::of::<push::Push>(),
     Registration::of::<files::Files>(),
-    Registration::of::<sms::Sms>(),
     Registration::of::<blobs::Blobs>(),
-    Registration::of::<objects::Objects>(),
-    Registration::of::<library::Library>(),
-    Registration::of::<recordings::Recordings>(),
-    Registration::of::<tasks::Tasks>(),
-    Registration::of::<links::Links>(),
-    Registration::of::<mixes::Mixes>(),
-    Registration::of::<agents::Agents>(),
-    Registration::of::<data_blobs::DataBlobs>(),
-    Registration::of::<board::Boards>(),
-    Registration::of::<stream_sessions::StreamSessions>(),
-    Registration::of::<stream_viewers::StreamViewers>(),
-    Registration::of::<stream_bans::StreamBans>(),
-    Registration::of::<stream_cards::StreamCards>(),
-    Registration::of::<operators::Operators>(),
-    Registration::of::<trail::Trail>(),
-    Registration::of::<call_history::CallHistory>(),
-    Registration::of::<doors::Doors>(),
-    Registration::of::<chat_invitations::ChatInvitations>(),
-    Registration::of::<reports::Reports>(),
-    Registration::of::<gifts::Gifts>(),
-    Registration::of::<envelopes::Envelopes>(),
-    Registration::of::<backups::Backups>(),
-    Registration::of::<shares::ParticipantEgresses>(),
-    Registration::of::<shares::ParticipantIngresses>(),
-    Registration::of::<exports::Exports>(),
-    Registration::of::<erasures::Erasures>(),
 ];

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use crate::{Table, Transaction};
 
 /// That of the domain of objects.
-pub(crate) const TAG: u8 = 17;
+pub const TAG: u8 = 17;
 /// By id. It is empty below level 4.
-pub(crate) const LOSSES: Table<Loss> = Table::with_tag(TAG, 0);
+pub const LOSSES: Table<Loss> = Table::with_tag(TAG, 0);
 
 /// An object of which no member has a sound copy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ pub fn losses(rows: &dyn View, limit: usize) -> Vec<Loss> {
 }
 
 /// Takes an object off the list, if it is on it.
-pub(crate) fn forget(tx: &mut Transaction<'_>, id: &str) -> Option<Loss> {
+pub fn forget(tx: &mut Transaction<'_>, id: &str) -> Option<Loss> {
     let loss = LOSSES.get(tx, id.as_bytes())?;
     LOSSES.remove(tx, id.as_bytes());
     Some(loss)

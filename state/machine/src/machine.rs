@@ -13,18 +13,22 @@ use proto::{
 use state_rooms::RestoreError;
 
 use crate::{
-    DOMAINS, Domain, Events, State, Tick, Transaction, Unreadable, chat::ChatChange, domain,
+    Domain, Events, State, Tick, Transaction, Unreadable, chat::ChatChange, domain, losses::Loss,
     snapshot::POSITION,
 };
 
+/// The domains of a machine, in the order in which they follow. The program's is in the crate
+/// `state-registry`.
+pub type Registry = &'static [Registration];
 /// A domain's `Result<Output, Reject>`.
 type AnyResult = Box<dyn Any + Send>;
 /// A domain's [`Domain::erase`].
 type Eraser = fn(&mut Transaction<'_>, &BTreeSet<UserId>, &[u8]) -> Option<Vec<u8>>;
 
 /// All domains of one node.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Machine {
+    domains: Registry,
     state: Arc<State>,
 }
 
@@ -42,12 +46,18 @@ pub struct Applied {
 }
 
 impl Machine {
+    /// A machine without state.
+    #[must_use]
+    pub fn new(domains: Registry) -> Self {
+        Self { domains, state: Arc::default() }
+    }
+
     /// Loads the state that is kept in memory.
     ///
     /// # Errors
     /// A row is damaged, or was written by a later program.
-    pub fn restore(rows: &dyn View) -> Result<Self, RestoreError> {
-        Ok(Self { state: Arc::new(State::read(rows)?) })
+    pub fn restore(domains: Registry, rows: &dyn View) -> Result<Self, RestoreError> {
+        Ok(Self { domains, state: Arc::new(State::read(rows)?) })
     }
 
     /// Applies a committed command; `batch` receives the changed rows.
@@ -63,11 +73,30 @@ impl Machine {
         batch: &mut Batch,
     ) -> Result<Applied, Unreadable> {
         let (tag, command) = command.split_first().ok_or(Unreadable::Empty)?;
-        let domain = DOMAINS.iter().find(|domain| domain.tag == *tag);
+        let domain = self.domains.iter().find(|domain| domain.tag == *tag);
         let domain = domain.ok_or(Unreadable::UnknownDomain(*tag))?;
-        let mut tx = Transaction::new(rows, at, level, &mut self.state, batch);
+        self.apply_in(domain, rows, at, level, command, batch)
+    }
+
+    /// Applies what follows a command's tag.
+    pub(crate) fn apply_in(
+        &mut self,
+        domain: &Registration,
+        rows: &dyn View,
+        at: LogTime,
+        level: Level,
+        command: &[u8],
+        batch: &mut Batch,
+    ) -> Result<Applied, Unreadable> {
+        let mut tx = Transaction::new(self.domains, rows, at, level, &mut self.state, batch);
         let result = (domain.apply)(&mut tx, command)?;
         Ok(tx.finish(result))
+    }
+
+    /// Its domains.
+    #[must_use]
+    pub const fn domains(&self) -> Registry {
+        self.domains
     }
 
     /// The state in memory.
@@ -81,6 +110,7 @@ impl Machine {
 /// effect. A rejection that has one, such as a wrong code that uses up an attempt, gives `None`.
 #[must_use]
 pub fn rehearse(
+    domains: Registry,
     state: Arc<State>,
     rows: &dyn View,
     at: LogTime,
@@ -88,7 +118,7 @@ pub fn rehearse(
     command: &[u8],
 ) -> Option<Box<dyn Any + Send>> {
     let mut batch = Batch::new();
-    let applied = Machine { state }.apply(rows, at, level, command, &mut batch).ok()?;
+    let applied = Machine { domains, state }.apply(rows, at, level, command, &mut batch).ok()?;
     // The position counts the commands of rooms, also those that are rejected.
     let is_unchanged = batch.iter().all(|(key, _)| key == POSITION);
     (is_unchanged && applied.events.is_empty()).then_some(applied.result)
@@ -96,29 +126,40 @@ pub fn rehearse(
 
 /// The encoded commands that are due in any domain.
 #[must_use]
-pub fn due(tick: &Tick<'_>) -> Vec<Vec<u8>> {
-    DOMAINS.iter().flat_map(|domain| (domain.due)(tick)).collect()
+pub fn due(domains: Registry, tick: &Tick<'_>) -> Vec<Vec<u8>> {
+    domains.iter().flat_map(|domain| (domain.due)(tick)).collect()
 }
 
 /// A domain with its types erased.
-pub(crate) struct Registration {
-    pub(crate) tag: u8,
+#[derive(Debug)]
+pub struct Registration {
+    /// [`Domain::TAG`].
+    pub tag: u8,
+    /// [`Domain::TRACE_NAME`].
+    pub trace_name: &'static str,
     apply: fn(&mut Transaction<'_>, &[u8]) -> Result<AnyResult, Unreadable>,
     pub(crate) follow: fn(&mut Transaction<'_>, &[room::Event]),
     pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
     pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
-    pub(crate) erase: Eraser,
+    /// [`Domain::follow_loss`].
+    pub follow_loss: fn(&mut Transaction<'_>, &Loss),
+    /// [`Domain::erase`].
+    pub erase: Eraser,
     due: fn(&Tick<'_>) -> Vec<Vec<u8>>,
 }
 
 impl Registration {
-    pub(crate) const fn of<D: Domain>() -> Self {
+    /// That of a domain.
+    #[must_use]
+    pub const fn of<D: Domain>() -> Self {
         Self {
             tag: D::TAG,
+            trace_name: D::TRACE_NAME,
             apply: |tx, bytes| Ok(Box::new(D::apply(tx, domain::decode::<D>(bytes)?))),
             follow: D::follow,
             follow_chat: D::follow_chat,
             follow_egress: D::follow_egress,
+            follow_loss: D::follow_loss,
             erase: D::erase,
             due: |tick| {
                 let due = D::due(tick).into_iter().filter(|due| D::level(due) <= tick.level);

@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::{Table, Transaction, key};
 
 /// The tag of the domain of participants' egresses.
-pub(crate) const EGRESSES_TAG: u8 = 41;
+pub const EGRESSES_TAG: u8 = 41;
 /// The tag of the domain of participants' ingresses.
-pub(crate) const INGRESSES_TAG: u8 = 42;
+pub const INGRESSES_TAG: u8 = 42;
 
 /// The makers of the egresses that are kept.
-pub(crate) const EGRESS_MAKERS: Makers = Makers::with_tag(EGRESSES_TAG);
+pub const EGRESS_MAKERS: Makers = Makers::with_tag(EGRESSES_TAG);
 /// The makers of ingresses.
-pub(crate) const INGRESS_MAKERS: Makers = Makers::with_tag(INGRESSES_TAG);
+pub const INGRESS_MAKERS: Makers = Makers::with_tag(INGRESSES_TAG);
 
 /// One person in all meetings. Each API key has identities of its own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ impl User {
 }
 
 /// The makers of one kind of things, which are named by ids.
-pub(crate) struct Makers {
+pub struct Makers {
     /// By id.
     users: Table<User>,
     /// By user and id.
@@ -61,16 +61,18 @@ impl Makers {
         }
     }
 
-    pub(crate) fn maker_of(&self, rows: &dyn View, id: &str) -> Option<User> {
+    /// The user who made it; `None`: a back end did.
+    pub fn maker_of(&self, rows: &dyn View, id: &str) -> Option<User> {
         self.users.get(rows, id.as_bytes())
     }
 
     /// The ids of what a user has made, as many as a user's share allows.
-    pub(crate) fn made_by(&self, rows: &dyn View, user: &User) -> Vec<String> {
+    pub fn made_by(&self, rows: &dyn View, user: &User) -> Vec<String> {
         self.ids.list(rows, &user.key(), usize::MAX)
     }
 
-    pub(crate) fn record(&self, tx: &mut Transaction<'_>, id: &str, user: &User) {
+    /// Notes who made it.
+    pub fn record(&self, tx: &mut Transaction<'_>, id: &str, user: &User) {
         self.users.put(tx, id.as_bytes(), user);
         self.ids.put(tx, &[user.key().as_slice(), id.as_bytes()].concat(), &id.into());
     }
@@ -79,16 +81,13 @@ impl Makers {
         self.lineages.get(rows, id.as_bytes())
     }
 
-    pub(crate) fn record_lineage(
-        &self,
-        tx: &mut Transaction<'_>,
-        id: &str,
-        lineage: &MakerLineage,
-    ) {
+    /// Notes through whom its maker came.
+    pub fn record_lineage(&self, tx: &mut Transaction<'_>, id: &str, lineage: &MakerLineage) {
         self.lineages.put(tx, id.as_bytes(), lineage);
     }
 
-    pub(crate) fn forget(&self, tx: &mut Transaction<'_>, id: &str) {
+    /// Forgets its maker.
+    pub fn forget(&self, tx: &mut Transaction<'_>, id: &str) {
         let Some(user) = self.maker_of(tx, id) else { return };
         self.users.remove(tx, id.as_bytes());
         self.lineages.remove(tx, id.as_bytes());

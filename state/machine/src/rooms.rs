@@ -15,10 +15,12 @@ use proto::{
 use serde::Serialize;
 
 use crate::{
-    DOMAINS, Domain, Tick, Transaction, outbox,
+    Domain, Tick, Transaction, outbox,
     snapshot::{self, MEMBER, REVOKED, ROOM, ROOM_HEAD},
 };
 
+/// What the names of the mixes' rooms begin with. The rest is random, so that no client guesses it.
+pub const MIX_ROOM_PREFIX: &str = "stoa-mix-";
 /// Rooms closed in one tick at most, so that a flood of expiries does not hold up calls.
 const EXPIRIES_MAX: usize = 64;
 
@@ -54,6 +56,7 @@ pub enum RoomEvent {
 
 impl Domain for Rooms {
     const TAG: u8 = 0;
+    const TRACE_NAME: &'static str = "state::rooms::Rooms";
     type Command = Command;
     type Output = ();
     type Reject = Reject;
@@ -113,6 +116,7 @@ pub struct RoomTransactions;
 
 impl Domain for RoomTransactions {
     const TAG: u8 = 6;
+    const TRACE_NAME: &'static str = "state::rooms::RoomTransactions";
     type Command = Vec<Command>;
     type Output = ();
     type Reject = Reject;
@@ -129,6 +133,12 @@ impl Domain for RoomTransactions {
         }
         commands.into_iter().try_for_each(|command| Rooms::apply(tx, command))
     }
+}
+
+/// Whether a room has the name of a mix's.
+#[must_use]
+pub fn is_mix_room(room: &RoomName) -> bool {
+    room.as_str().starts_with(MIX_ROOM_PREFIX)
 }
 
 /// Announces a domain's event about a room: to its participants as a data message with the topic
@@ -188,7 +198,7 @@ fn commit(tx: &mut Transaction<'_>, room: &RoomName, events: Vec<room::Event>) {
         tx.set_row(ROOM, room.as_str().as_bytes(), tx.state().rooms.row(room));
     }
     write_revocations(tx, &events);
-    for domain in DOMAINS {
+    for domain in tx.domains {
         (domain.follow)(tx, &events);
     }
     tx.emit::<Rooms>(vec![RoomEvent::Changed(events)]);

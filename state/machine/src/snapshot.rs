@@ -12,11 +12,11 @@ use state_rooms::{RestoreError, Rooms, egress::Egresses, ingress::Ingresses};
 use crate::{
     Transaction,
     agent_table::AgentTable,
-    backups::{self, StoredBackup},
+    backup_table::{self, StoredBackup},
     callbacks::Subscriptions,
     door_table::DoorTable,
     jobs::JobTable,
-    operators::OperatorTable,
+    operator_table::OperatorTable,
     standing_table::StandingTable,
     table,
 };
@@ -75,7 +75,11 @@ struct Position {
 }
 
 impl State {
-    pub(crate) fn read(view: &dyn View) -> Result<Self, RestoreError> {
+    /// Reads it from the rows.
+    ///
+    /// # Errors
+    /// A row is damaged, or was written by a later program.
+    pub fn read(view: &dyn View) -> Result<Self, RestoreError> {
         let position = match view.get(POSITION) {
             None => Position::default(),
             Some(row) => postcard::from_bytes(&row).map_err(|_| RestoreError::Malformed)?,
@@ -101,7 +105,7 @@ impl State {
         let (jobs, callbacks) = (JobTable::read(view), Subscriptions::read(view));
         let agents = AgentTable::read(view);
         let doors = DoorTable::read(view);
-        let last_backup = backups::last(view);
+        let last_backup = backup_table::LAST.get(view, &[]);
         Ok(Self {
             rooms,
             egresses,
@@ -119,13 +123,13 @@ impl State {
 }
 
 /// The time of the next command of rooms, egress or ingress.
-pub(crate) fn now(tx: &Transaction<'_>) -> LogTime {
+pub fn now(tx: &Transaction<'_>) -> LogTime {
     tx.state().position.at.max(tx.at)
 }
 
 /// Counts a command of rooms, egress or ingress, and returns its time. They share one clock, so
 /// that a replica restored from rows continues like the one that wrote them.
-pub(crate) fn advance(tx: &mut Transaction<'_>) -> LogTime {
+pub fn advance(tx: &mut Transaction<'_>) -> LogTime {
     let position = Position { at: now(tx), count: tx.state().position.count + 1 };
     tx.at = position.at;
     tx.state_mut().position = position;

@@ -48,14 +48,14 @@ pub struct Standing {
     /// When they were last put out. That ends all that Stoa had derived for them or from them.
     pub ended_at: Option<LogTime>,
     /// The tokens that are revoked for the whole meeting, if it had breakout rooms then.
-    pub(crate) revoked: RevokedTokens,
+    pub revoked: RevokedTokens,
     /// They have been in the call since its room opened, and left it after every ending up to this
     /// one.
-    pub(crate) inside_until: Option<LogTime>,
+    pub inside_until: Option<LogTime>,
     /// A host keeps them out, whatever token they bring.
-    pub(crate) is_kept_out: bool,
+    pub is_kept_out: bool,
     /// The breakout room that is open to them.
-    pub(crate) breakout: Option<RoomName>,
+    pub breakout: Option<RoomName>,
     /// What they may do in the call, instead of what the tokens say that Stoa has signed for them.
     pub permission: Option<Permission>,
     kept_until: LogTime,
@@ -63,7 +63,7 @@ pub struct Standing {
 
 /// How much of the room for standings a new one may take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Share {
+pub enum Share {
     /// Anybody with a link can cause any number of these, and their lack grants nothing.
     Visit,
     /// A host can cause any number of these.
@@ -134,12 +134,12 @@ impl StandingTable {
     }
 
     /// Whether anybody has a standing in the meeting of this main room.
-    pub(crate) fn has_meeting(&self, meeting: &RoomName) -> bool {
+    pub fn has_meeting(&self, meeting: &RoomName) -> bool {
         self.meetings.get(meeting).is_some()
     }
 
     /// Whether a standing exists, or there is room for it.
-    pub(crate) fn has_room(&self, meeting: &RoomName, identity: &Identity, share: Share) -> bool {
+    pub fn has_room(&self, meeting: &RoomName, identity: &Identity, share: Share) -> bool {
         let eighths = match share {
             Share::Visit => 2,
             Share::Decision => 6,
@@ -172,7 +172,7 @@ impl StandingTable {
 }
 
 /// Changes a standing. Below its level, and beyond its share, nothing happens.
-pub(crate) fn change(
+pub fn change(
     tx: &mut Transaction<'_>,
     meeting: &RoomName,
     identity: &Identity,
@@ -208,22 +208,18 @@ pub(crate) fn change(
 }
 
 /// Whether somebody came by a hosts' link, and so may have passed their sources on.
-pub(crate) fn may_have_made_links(identity: &Identity) -> bool {
+pub fn may_have_made_links(identity: &Identity) -> bool {
     identity.as_str().starts_with("host-")
 }
 
 /// Has every node check again what is open with the tokens of one bearer, or of all.
-pub(crate) fn announce_change(
-    tx: &mut Transaction<'_>,
-    meeting: &RoomName,
-    bearer: Option<&Identity>,
-) {
+pub fn announce_change(tx: &mut Transaction<'_>, meeting: &RoomName, bearer: Option<&Identity>) {
     let event = RoomEvent::RightsChanged { meeting: meeting.clone(), bearer: bearer.cloned() };
     tx.emit::<Rooms>([event].into());
 }
 
 /// Puts somebody out: all that was derived for them or from them so far ends.
-pub(crate) fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
+pub fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Identity) {
     if tx.level < Level::RELEASE_0_4 {
         return;
     }
@@ -235,7 +231,7 @@ pub(crate) fn end(tx: &mut Transaction<'_>, meeting: &RoomName, identity: &Ident
 }
 
 /// Forgets a standing sooner than usual, in a meeting in which nothing that lasts can be derived.
-pub(crate) fn keep_only_for(
+pub fn keep_only_for(
     tx: &mut Transaction<'_>,
     meeting: &RoomName,
     identity: &Identity,
@@ -247,7 +243,7 @@ pub(crate) fn keep_only_for(
 }
 
 /// Forgets what holds only until a meeting is over.
-pub(crate) fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
+pub fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
     change_all(tx, meeting, |standing| {
         standing.is_kept_out = false;
         standing.breakout = None;
@@ -256,7 +252,7 @@ pub(crate) fn forget_decisions(tx: &mut Transaction<'_>, meeting: &RoomName) {
 }
 
 /// Forgets who has been in the call, which ends the tokens that held only by that.
-pub(crate) fn forget_visits(tx: &mut Transaction<'_>, meeting: &RoomName) {
+pub fn forget_visits(tx: &mut Transaction<'_>, meeting: &RoomName) {
     change_all(tx, meeting, |standing| standing.inside_until = None);
     announce_change(tx, meeting, None);
 }

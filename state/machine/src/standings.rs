@@ -149,7 +149,10 @@ impl State {
     }
 
     /// Judges what Stoa has derived for somebody.
-    pub(crate) fn check_derivation(
+    ///
+    /// # Errors
+    /// Why it no longer holds.
+    pub fn check_derivation(
         &self,
         room: &RoomName,
         bearer: &Identity,

@@ -38,7 +38,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 
     /// What the keys of all its rows begin with.
-    pub(crate) const fn prefix(&self) -> [u8; 3] {
+    pub const fn prefix(&self) -> [u8; 3] {
         self.prefix
     }
 
@@ -122,8 +122,9 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 }
 
+/// The bytes of a row's value.
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
-pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
+pub fn encode(value: &impl Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("rows are serialisable")
 }
 

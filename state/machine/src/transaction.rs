@@ -11,7 +11,7 @@ use proto::{
     time::LogTime,
 };
 
-use crate::{Applied, Domain, State};
+use crate::{Applied, Domain, Registry, State};
 
 /// What a command reads and changes. As a [`View`] it shows its own writes.
 pub struct Transaction<'a> {
@@ -19,18 +19,22 @@ pub struct Transaction<'a> {
     pub at: LogTime,
     /// The cluster's level at this entry. A changed rule applies from its level on.
     pub level: Level,
-    pub(crate) rows: &'a dyn View,
-    pub(crate) batch: &'a mut Batch,
+    /// The domains that follow what the command does.
+    pub domains: Registry,
+    /// The rows before the command, for rules that take them beside [`Self::batch`].
+    pub rows: &'a dyn View,
+    /// The changed rows, for rules that write them without a [`Table`](crate::Table).
+    pub batch: &'a mut Batch,
     /// The caller's text for the after-callbacks that the command causes.
     pub(crate) context: Option<String>,
     /// Of the participants that a room command may remove, those whose media has not come up.
-    pub(crate) connecting: Vec<ParticipantSid>,
+    pub connecting: Vec<ParticipantSid>,
     /// The room command whose events are followed sets a permission, which they do not say.
-    pub(crate) sets_permission: bool,
+    pub sets_permission: bool,
     /// The data blobs of a participant who is moved, between its departure and its join.
-    pub(crate) moving_data_blobs: Vec<DataBlob>,
+    pub moving_data_blobs: Vec<DataBlob>,
     /// The meeting that a person is moved out of, between their departure and their join.
-    pub(crate) moving_from: Option<RoomName>,
+    pub moving_from: Option<RoomName>,
     state: &'a mut Arc<State>,
     is_state_changed: bool,
     events: Vec<Events>,
@@ -47,7 +51,9 @@ pub struct Events {
 }
 
 impl<'a> Transaction<'a> {
-    pub(crate) fn new(
+    /// A transaction whose changes go into `state` and `batch`.
+    pub fn new(
+        domains: Registry,
         rows: &'a dyn View,
         at: LogTime,
         level: Level,
@@ -57,6 +63,7 @@ impl<'a> Transaction<'a> {
         Self {
             at,
             level,
+            domains,
             rows,
             batch,
             context: None,
@@ -78,7 +85,7 @@ impl<'a> Transaction<'a> {
     }
 
     /// The state in memory, to change. The caller also writes the rows it is restored from.
-    pub(crate) fn state_mut(&mut self) -> &mut State {
+    pub fn state_mut(&mut self) -> &mut State {
         self.is_state_changed = true;
         Arc::make_mut(self.state)
     }

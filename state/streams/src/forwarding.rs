@@ -5,8 +5,7 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{egress::Target, time::LogTime};
 use serde::{Deserialize, Serialize};
-
-use crate::jobs::{Job, JobKind};
+use state_machine::jobs::{Job, JobKind};
 
 /// The targets of a stream. It is named as the stream, and leased while that is published.
 pub struct ForwardingJob;

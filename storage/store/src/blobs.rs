@@ -11,8 +11,8 @@ use proto::{
 use state_machine::{
     blobs::{Blobs, Command, Place},
     files::Variant,
-    objects::{Object, ObjectId, Part, Record},
 };
+use state_storage::objects::{Object, ObjectId, Part, Record};
 use storage_io::disk;
 use storage_peers::Pieces;
 use tokio::{

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use state_machine::objects::Collection;
+use state_storage::objects::Collection;
 use storage_io::Bucket;
 
 /// The row of a file in chat lists no more nodes.

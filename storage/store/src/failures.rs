@@ -8,7 +8,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::objects::{Collection, ObjectId};
+use state_storage::objects::{Collection, ObjectId};
 use storage_peers::RETRY_AFTER;
 
 /// Failures that a node remembers of each collection.

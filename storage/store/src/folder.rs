@@ -20,7 +20,7 @@ use std::{
 };
 
 use proto::id::NodeId;
-use state_machine::objects::{Collection, Object, ObjectId, Part, PartName};
+use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
 use storage_io::{
     checked::{BlockSums, UNSUMMED_BYTES_MAX},
     disk,

@@ -1,7 +1,7 @@
 //! The one store of bytes: chat's files, the library's files, recordings and screenshots, on the
 //! disks of several nodes or in S3.
 //!
-//! An object never changes. The log has a row for each (`state_machine::objects`); this crate moves
+//! An object never changes. The log has a row for each (`state_storage::objects`); this crate moves
 //! the bytes, keeps the number of their copies, and knows how many lack one. Any node reads any
 //! object. Routes, rights and quotas belong to its users.
 //!
@@ -45,7 +45,7 @@ use std::{path::PathBuf, sync::Arc};
 use mesh::Mesh;
 use platform_log::LogClient;
 use proto::id::NodeId;
-pub use state_machine::objects::{Collection, Object, ObjectId, Part, PartName};
+pub use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
 use storage_io::OwnCluster;
 use storage_peers::Peers;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};

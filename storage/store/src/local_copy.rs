@@ -14,7 +14,7 @@ use std::{
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use state_machine::objects::{Part, PartName};
+use state_storage::objects::{Part, PartName};
 use storage_io::checked::{BlockSums, CheckedFile, SumsSource};
 
 use crate::{Volume, verify::may_be_damage};

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     blobs::Place,
     files::{self, Address, FileId, Variant},
-    objects::{Collection, Object, ObjectId, Part, PartName, Record},
 };
+use state_storage::objects::{Collection, Object, ObjectId, Part, PartName, Record};
 use storage_io::tus::Chunk;
 use storage_peers::{Exchange, Patience, Peers};
 use tokio::time::timeout;

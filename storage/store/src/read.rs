@@ -8,10 +8,8 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state_machine::{
-    blobs::Place,
-    objects::{Object, ObjectId, Part, PartName, Record},
-};
+use state_machine::blobs::Place;
+use state_storage::objects::{Object, ObjectId, Part, PartName, Record};
 use storage_io::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,

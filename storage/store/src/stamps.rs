@@ -16,7 +16,7 @@ use proto::{
     level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::objects::{self, ObjectId, Record};
+use state_storage::objects::{self, ObjectId, Record};
 use storage_io::{Bucket, Ownership};
 use tokio::{
     fs,

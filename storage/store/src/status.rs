@@ -8,7 +8,7 @@ use std::{
 use futures_util::future::join_all;
 use proto::{error::NodeError, id::NodeId, time::LogTime};
 use serde::{Deserialize, Serialize};
-use state_machine::objects::{self, Collection, ObjectId};
+use state_storage::objects::{self, Collection, ObjectId};
 use tokio::time::timeout;
 
 use crate::{

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io, os::unix::fs::MetadataExt as _, sync::Arc, 
 
 use futures_util::TryStreamExt as _;
 use parking_lot::Mutex;
-use state_machine::objects::{Object, ObjectId, Part, PartName};
+use state_storage::objects::{Object, ObjectId, Part, PartName};
 use storage_io::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,

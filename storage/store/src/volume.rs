@@ -14,10 +14,8 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state_machine::{
-    Domain,
-    objects::{self, Collection, ObjectId, PartName, Record},
-};
+use state_machine::Domain;
+use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
 use storage_io::Bucket;
 use storage_peers::Peers;
 use tokio::time::timeout;

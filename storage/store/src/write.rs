@@ -4,7 +4,7 @@
 use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId};
-use state_machine::objects::{Object, ObjectId, Part, Record};
+use state_storage::objects::{Object, ObjectId, Part, Record};
 use storage_io::disk;
 use tokio::fs::File;
 

@@ -143,7 +143,7 @@ impl Catalog {
     /// The name for a new backup, which no other has or refers to.
     pub(super) fn next_name(&self, now: LogTime) -> String {
         let name =
-            |second: u64| state_machine::library::rfc3339(LogTime(second * 1_000)).replace(':', "");
+            |second: u64| state_machine::dates::rfc3339(LogTime(second * 1_000)).replace(':', "");
         let superseded = self.backups.iter().flat_map(Backup::superseded);
         let taken: BTreeSet<&String> = self.keys.keys().chain(superseded).collect();
         let is_taken = |second: &u64| taken.contains(&name(*second));

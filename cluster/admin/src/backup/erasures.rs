@@ -1,7 +1,7 @@
 //! Who was erased after a backup was made, as far as the later backups of its location know.
 
 use proto::im::UserId;
-use state_machine::erasures;
+use state_chat_services::erasures;
 
 use super::{
     catalog::{Catalog, OwnFile},

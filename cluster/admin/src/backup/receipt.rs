@@ -6,7 +6,7 @@
 use std::io::{self, Read as _};
 
 use anyhow::{Context as _, ensure};
-use state_machine::backups::{self, BackupMark};
+use state_cluster::backups::{self, BackupMark};
 
 use super::{location::Location, position::Position, rows::Rows};
 

@@ -12,7 +12,9 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use proto::id::NodeId;
-use state_machine::{blobs::Place, callbacks, erasures::erase_again, objects::Collection};
+use state_chat_services::erasures::erase_again;
+use state_machine::{Registry, blobs::Place, callbacks};
+use state_storage::objects::Collection;
 use storage_io::{Bucket, disk};
 use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
@@ -33,6 +35,8 @@ use crate::output::{Progress, quantity, say};
 
 /// The node that a backup becomes.
 pub struct Restoration {
+    /// Its domains, which erase again those who were erased after the backup.
+    pub domains: Registry,
     /// Its data folder.
     pub data: PathBuf,
     /// The folder of its log, which must be empty.
@@ -83,11 +87,13 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
 
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
+    let domains = into.domains;
     let rows_restored = tokio::task::spawn_blocking(move || {
         cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
             // First, because an erasure causes events.
             let batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
-            erase_again(rows, restoring.backed_up_at, &erased, batch).map_err(io::Error::other)
+            erase_again(domains, rows, restoring.backed_up_at, &erased, batch)
+                .map_err(io::Error::other)
         })
     });
     rows_restored.await?.context("restoring")?;

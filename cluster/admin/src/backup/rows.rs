@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use reqwest::Method;
-use state_machine::objects::{self, Collection, Object, Part, PartName};
+use state_storage::objects::{self, Collection, Object, Part, PartName};
 
 use super::{encoding::Encoding, local_file::LocalFile, position::Position, reader::SharedFile};
 use crate::{

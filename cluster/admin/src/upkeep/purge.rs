@@ -10,7 +10,7 @@ use std::{
 use anyhow::Context as _;
 use platform_log::Subscription;
 use proto::{backoff::Backoff, error::NodeError, id::NodeId, time::LogTime};
-use state_machine::erasures::{self, Command, Erasures};
+use state_chat_services::erasures::{self, Command, Erasures};
 use tokio::time::{sleep, timeout};
 
 use super::{

@@ -12,7 +12,7 @@ use proto::{
 use rooms_agents::livekit::dispatch_spec;
 use rooms_signal::node_api::Request;
 use serde::Deserialize as _;
-use state_machine::agents::{Agents, Command, DispatchSpec, Opening, Pool, id_from, missing_specs};
+use state_calls::agents::{Agents, Command, DispatchSpec, Opening, Pool, id_from, missing_specs};
 
 use crate::GatewayState;
 

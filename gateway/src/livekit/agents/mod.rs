@@ -22,7 +22,7 @@ use proto::{
     level::Level,
 };
 use rooms_agents::AgentService;
-use state_machine::agents::{Job, JobKey, Presence};
+use state_calls::agents::{Job, JobKey, Presence};
 use tokio::time::{Instant, timeout};
 
 use self::socket::WorkerSocket;

@@ -8,7 +8,7 @@ use proto::{
     room::LeaveReason,
 };
 use rooms_signal::node_api::{Message, Request};
-use state_machine::agents::{Job, Presence, WorkerSocket};
+use state_calls::agents::{Job, Presence, WorkerSocket};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::GatewayState;

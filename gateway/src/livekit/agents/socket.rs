@@ -15,7 +15,7 @@ use rooms_agents::{
     livekit::{self, AGENT_PROTOCOL, Encoding, Incoming, Registration},
 };
 use rooms_signal::livekit::signal::{DIALECT_VERSION, PROTOCOL};
-use state_machine::agents::{Pool, id_from};
+use state_calls::agents::{Pool, id_from};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until, timeout};
 
 use super::dispatch;

@@ -8,7 +8,7 @@ use proto::{
     level::Level,
 };
 use rooms_signal::livekit::signal::{DataBlobAnswer, DataBlobRequest};
-use state_machine::data_blobs::{self, Command, DataBlobs, Requester};
+use state_calls::data_blobs::{self, Command, DataBlobs, Requester};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 

@@ -7,7 +7,7 @@ use proto::{
     room::Reject,
 };
 use rooms_agents::livekit::{dispatch_info, dispatch_spec, nanoseconds};
-use state_machine::agents::{Agents, Command, id_from};
+use state_calls::agents::{Agents, Command, id_from};
 
 use super::{
     error::TwirpError,

@@ -20,7 +20,7 @@ use rooms_signal::{
     livekit::{convert, unknown_enums},
     node_api::{Answer, Call, NodeError},
 };
-use state_machine::agents::{self, Agents};
+use state_calls::agents::{self, Agents};
 
 use super::{Api, body::Form, error::TwirpError, spelling::Shape};
 use crate::livekit::agents::dispatch;

@@ -1,5 +1,5 @@
 //! Endpoints of whiteboards: `/v1/rooms/{room}/board`. The rights of those who are no hosts depend
-//! on the board and the room, so `state_machine::board` decides them.
+//! on the board and the room, so `state_calls::board` decides them.
 
 mod slides;
 mod wire;
@@ -15,7 +15,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters, per_identity},
 };
 use proto::{error::ErrorCode, id::RoomName};
-use state_machine::board::{self, Action, Actor, Boards, Command, Page, Update};
+use state_calls::board::{self, Action, Actor, Boards, Command, Page, Update};
 
 use super::request::RestRequest;
 use crate::GatewayState;

@@ -18,7 +18,7 @@ use proto::{
     level::Level,
     room::Reject,
 };
-use state_machine::board::{self, Action, Page};
+use state_calls::board::{self, Action, Page};
 use storage_store::{BlobStore, Collection, Redundancy, Store};
 use tokio::fs;
 

@@ -2,7 +2,7 @@
 
 use im_core::wire::pb;
 use platform_http::Error;
-use state_machine::board::{Board, Element, Kind, Page, Shape};
+use state_calls::board::{Board, Element, Kind, Page, Shape};
 
 const KINDS: [Kind; 7] = [
     Kind::Pen,

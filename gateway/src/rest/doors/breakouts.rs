@@ -13,7 +13,7 @@ use proto::{
     room::Participant,
 };
 use rooms_signal::node_api::Call;
-use state_machine::doors::{self, Action, BREAKOUTS_MAX, Breakout, Door};
+use state_calls::doors::{self, Action, BREAKOUTS_MAX, Breakout, Door};
 
 use super::{call_unless_gone, door_of, person, require_host};
 use crate::{GatewayState, rest::request::RestRequest};

@@ -26,10 +26,8 @@ use proto::{
         model::NAME_BYTES_MAX,
     },
 };
-use state_machine::{
-    doors::{Action, Verdict},
-    rooms::Rooms,
-};
+use state_calls::doors::{Action, Verdict};
+use state_machine::rooms::Rooms;
 use tokio::time::Instant;
 
 use super::{door_of, require_host};

@@ -20,10 +20,8 @@ use proto::{
     },
 };
 use rooms_signal::node_api::Call;
-use state_machine::{
-    doors::{self, Action, Admission, Door, Verdict},
-    rooms::RoomTransactions,
-};
+use state_calls::doors::{self, Action, Admission, Door, Verdict};
+use state_machine::rooms::RoomTransactions;
 
 use super::request::RestRequest;
 use crate::GatewayState;

@@ -15,7 +15,7 @@ use proto::{
     id::StreamName,
     ingress::{Ingress, State as IngressState},
 };
-use state_machine::mixes::{self, Action, Command, Mix, MixInput, Mixes};
+use state_streams::mixes::{self, Action, Command, Mix, MixInput, Mixes};
 
 use super::{images, spec};
 use crate::{

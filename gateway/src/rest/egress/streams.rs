@@ -12,7 +12,7 @@ use proto::{
     id::{RoomName, StreamName},
     time::LogTime,
 };
-use state_machine::{
+use state_streams::{
     stream_sessions::{self, EndReason, Session},
     stream_viewers::{self, MINUTE_MS, Minute, PROTOCOLS, Viewing},
 };

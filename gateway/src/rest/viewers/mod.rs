@@ -32,7 +32,7 @@ use proto::{
 };
 use rooms_signal::streams::StreamClient;
 use serde_json::json;
-use state_machine::{stream_bans, stream_cards};
+use state_streams::{stream_bans, stream_cards};
 use tokio::time::Instant;
 
 use super::request::RestRequest;

@@ -28,6 +28,7 @@ use proto::{
     },
     time::LogTime,
 };
+use state_registry::DOMAINS;
 use tokio::{
     net::{TcpListener, TcpStream},
     sync::mpsc,
@@ -85,7 +86,7 @@ impl World {
         let (requests_in, _) = mpsc::channel(1);
         let config = Config { keys: keys(), ..Config::default() };
         let now = || LogTime(NOW_S * 1000);
-        let log = LogClient::in_memory(NodeId(1), now);
+        let log = LogClient::in_memory(DOMAINS, NodeId(1), now);
         let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
         let (asks_in, asks) = mpsc::channel(1024);
         let (notices, notices_out) = mpsc::channel(1024);

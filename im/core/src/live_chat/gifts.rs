@@ -7,7 +7,7 @@
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
 use proto::{im::LiveChatId, store::View, time::LogTime};
-use state_machine::{
+use state_chat_services::{
     audience::{Exposure, Person, Restrictions, Words},
     envelopes::{self, Envelope, Share},
     gifts::{self, Gift, Ranking, Sum, Tally},

@@ -13,10 +13,8 @@ use platform_http::{
     rest::{Endpoints, Operation},
 };
 use proto::error::ErrorCode;
-use state_machine::{
-    files::{self, File, Stage, Variant},
-    objects,
-};
+use state_machine::files::{self, File, Stage, Variant};
+use state_storage::objects;
 use storage_formats::MediaType;
 use storage_io::RangeRequest;
 use storage_store::FilesRequest;

@@ -7,7 +7,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::error::NodeError;
-use state_machine::erasures::{Command, Erasures, RemoveMessages, Round};
+use state_chat_services::erasures::{Command, Erasures, RemoveMessages, Round};
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep},

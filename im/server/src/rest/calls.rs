@@ -17,7 +17,7 @@ use proto::{
     level::Level,
 };
 use state_chat::ChatRows;
-use state_machine::chat_invitations::{
+use state_chat_services::chat_invitations::{
     ChatInvitations, Command, callers,
     calls::{self, Action, Call, RINGING_MEMBERS_MAX, ROOM_PREFIX},
 };

@@ -12,7 +12,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
-use state_machine::{
+use state_chat_services::{
     audience::Words,
     envelopes::{self, Command, EnvelopeId, Envelopes, Output, Terms},
 };

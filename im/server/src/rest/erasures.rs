@@ -19,7 +19,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::erasures::{self, Command, Erasure, Erasures, Output, Removal};
+use state_chat_services::erasures::{self, Command, Erasure, Erasures, Output, Removal};
 
 use super::{
     ChatCaller, ChatRestRequest, Decision, accounts::page_of, handle::caller, service::keyed,

@@ -7,7 +7,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::im::limit::PAGE_MAX;
-use state_machine::{
+use state_chat_services::{
     audience::Words,
     gifts::{Command, Gift, Gifts, Ranking},
 };

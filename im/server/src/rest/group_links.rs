@@ -14,7 +14,7 @@ use proto::{
     },
 };
 use state_chat::ChatRows;
-use state_machine::chat_invitations::{ChatInvitations, Command, links};
+use state_chat_services::chat_invitations::{ChatInvitations, Command, links};
 
 use super::{
     ChatCaller, ChatRestRequest,

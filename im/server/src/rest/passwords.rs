@@ -15,7 +15,7 @@ use proto::{
         query::QueryKind,
     },
 };
-use state_machine::sms::phones;
+use state_chat_services::sms::phones;
 
 use super::sessions::{PasswordUse, check_password};
 use crate::Chat;

@@ -20,10 +20,10 @@ use proto::{
     },
     store::View,
 };
-use state_machine::{
-    files::Address,
-    reports::{self, Command, Complaint, Reason, Report, Reports, Scope, Subject, UserComplaint},
+use state_chat_services::reports::{
+    self, Command, Complaint, Reason, Report, Reports, Scope, Subject, UserComplaint,
 };
+use state_machine::files::Address;
 
 use super::{
     ChatRestRequest, Decision,

@@ -8,7 +8,7 @@ use live_origin::{
 };
 use platform_log::{LogClient, Update};
 use proto::time::LogTime;
-use state_machine::stream_bans::{self, Event, StreamBans, Target, Viewer};
+use state_streams::stream_bans::{self, Event, StreamBans, Target, Viewer};
 use tokio::time::sleep;
 
 /// A node that catches up skips older disconnections: they meant connections that have gone.

@@ -16,8 +16,8 @@ use proto::{
     level::Level,
     time::LogTime,
 };
-use state_machine::stream_bans::{self, Command, StreamBans};
-pub use state_machine::stream_bans::{Ban, Target};
+use state_streams::stream_bans::{self, Command, StreamBans};
+pub use state_streams::stream_bans::{Ban, Target};
 use tokio::time::timeout;
 
 pub(crate) use self::{follower::start, rest::endpoints};

@@ -18,7 +18,7 @@ use proto::{
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
-use state_machine::stream_bans::{self, Ban, Command, Target, Viewer};
+use state_streams::stream_bans::{self, Ban, Command, Target, Viewer};
 
 use super::{BanTerms, StreamControl};
 use crate::{

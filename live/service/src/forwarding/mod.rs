@@ -24,10 +24,8 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::{egress::Target, id::StreamName};
-use state_machine::{
-    forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport},
-    jobs::{JobId, JobKind as _, Jobs},
-};
+use state_machine::jobs::{JobId, JobKind as _, Jobs};
+use state_streams::forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use self::target::{PushStarter, TargetPush};

@@ -6,7 +6,7 @@ use live_core::rtmp::TargetError;
 use live_origin::rtmp::{Push, PushState, Pusher};
 use platform_auth::{Keys, stream_keys};
 use proto::{egress::Target, id::StreamName, time::LogTime};
-use state_machine::forwarding::{StreamTarget, TargetState, TargetStatus};
+use state_streams::forwarding::{StreamTarget, TargetState, TargetStatus};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Most targets that one node pushes to at once.

@@ -7,10 +7,8 @@ use live_origin::{Dialer, StreamRegistry, rtmp::Pusher};
 use platform_auth::{Keys, stream_keys};
 use platform_log::LogClient;
 use proto::egress::Target;
-use state_machine::{
-    forwarding::{self, ForwardingJob, StreamTarget, TargetState},
-    jobs::{self, JobId, Jobs, Policy},
-};
+use state_machine::jobs::{self, JobId, Jobs, Policy};
+use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState};
 use tokio::{net::TcpListener, sync::watch};
 
 use super::Forwarder;

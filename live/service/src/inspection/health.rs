@@ -14,7 +14,7 @@ use proto::{
     id::{NodeId, StreamName},
 };
 use serde_json::{Map, Value, json};
-use state_machine::forwarding::{TargetState, TargetStatus};
+use state_streams::forwarding::{TargetState, TargetStatus};
 
 use super::{InspectionApi, Inspector, OriginHealth};
 use crate::{

@@ -18,7 +18,7 @@ use platform_http::{ApiState, rest::Endpoints};
 use platform_log::LogClient;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
-use state_machine::forwarding::TargetStatus;
+use state_streams::forwarding::TargetStatus;
 
 pub(crate) use self::viewers::{ViewerJson, parse_viewer_id};
 use crate::{

@@ -6,7 +6,7 @@ use std::time::Duration;
 use live_origin::{StreamRegistry, registry::PublisherSource};
 use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::{NodeId, StreamName};
-use state_machine::stream_sessions::Source;
+use state_streams::stream_sessions::Source;
 use tokio::{sync::mpsc, time::timeout};
 
 /// A report is held up at most this long for an answer.

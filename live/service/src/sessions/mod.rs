@@ -21,7 +21,7 @@ use live_origin::{
 use mesh::Mesh;
 use platform_log::{LogClient, Subscription, Update};
 use proto::{id::StreamName, level::Level};
-use state_machine::stream_sessions::{
+use state_streams::stream_sessions::{
     Change, ChangeKind, Command, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessions, Vacancy,
     Video,
 };

@@ -2,7 +2,7 @@
 
 use mesh::{MemoryNetwork, Mesh};
 use proto::{id::NodeId, level::Level};
-use state_machine::stream_sessions::{Session, SessionState, session};
+use state_streams::stream_sessions::{Session, SessionState, session};
 
 use super::{Command, EndReason, LogClient, StreamRegistry, StreamReports, StreamSessions};
 use crate::testing::{memory_log, new_registry, send_as_pull, until};

@@ -8,7 +8,7 @@ use live_origin::{
 };
 use platform_log::LogClient;
 use proto::{id::StreamName, time::LogTime};
-use state_machine::{
+use state_streams::{
     stream_sessions::ReportId,
     stream_viewers::{ALL_STREAMS, Command, Minute, StreamViewers, Viewing},
 };
@@ -93,13 +93,14 @@ impl History {
 mod tests {
     use live_origin::registry::Config;
     use proto::id::NodeId;
-    use state_machine::stream_viewers::history;
+    use state_registry::DOMAINS;
+    use state_streams::stream_viewers::history;
 
     use super::*;
 
     #[tokio::test]
     async fn seconds_add_up_to_minutes_for_each_stream_and_for_all() {
-        let log = LogClient::in_memory(NodeId(1), || LogTime(0));
+        let log = LogClient::in_memory(DOMAINS, NodeId(1), || LogTime(0));
         let registry = StreamRegistry::new(Config::default());
         registry.set_remote_viewers([("a".into(), ViewerCounts([0, 7, 0, 0]))].into());
         let samples = ["a", "b"].map(|stream| AudienceSample {

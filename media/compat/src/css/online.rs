@@ -2,7 +2,7 @@
 
 use proto::id::StreamName;
 use serde_json::{Value, json};
-use state_machine::stream_sessions::{Session, SessionState};
+use state_streams::stream_sessions::{Session, SessionState};
 
 use super::{APP_NAME, action, time::Zone};
 use crate::{Failure, table::field};

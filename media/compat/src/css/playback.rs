@@ -4,7 +4,7 @@ use std::{ops::Range, time::Duration};
 
 use proto::{id::StreamName, time::LogTime};
 use serde_json::{Value, json};
-use state_machine::stream_viewers::{ALL_STREAMS, HOURS_MAX, MINUTE_MS, Minute, PROTOCOLS};
+use state_streams::stream_viewers::{ALL_STREAMS, HOURS_MAX, MINUTE_MS, Minute, PROTOCOLS};
 
 use super::{
     action,

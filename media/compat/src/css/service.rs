@@ -10,7 +10,7 @@ use proto::{
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state_machine::{
+use state_streams::{
     stream_bans::{self, Command, StreamBans},
     stream_sessions::{open_sessions, session},
     stream_viewers,

@@ -2,7 +2,7 @@
 
 use proto::{id::NodeId, time::LogTime};
 use serde_json::{Value, json};
-use state_machine::{
+use state_streams::{
     stream_sessions::{EndReason, Feed, Session, SessionState},
     stream_viewers::{Minute, Viewing},
 };

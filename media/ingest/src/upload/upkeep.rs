@@ -4,10 +4,10 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use media_api::Error;
 use platform_log::{Subscription, Update};
+use state_library::library::{self, Library, Stage};
 use state_machine::{
     Domain, blobs as rows,
     blobs::{Blobs, Command, Upload},
-    library::{self, Library, Stage},
 };
 use tokio::time::sleep;
 

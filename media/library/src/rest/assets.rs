@@ -67,7 +67,7 @@ pub(super) async fn change(
     let guard = |version| Change::RequireVersion { asset: asset.id.clone(), version };
     let guard = required_version(headers, asset.version)?.map(guard);
     let command = library.command(guard.into_iter().chain(changes).collect())?;
-    library.context.submit::<state_machine::library::Library>(&command).await
+    library.context.submit::<state_library::library::Library>(&command).await
 }
 
 async fn list(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
@@ -127,7 +127,7 @@ async fn delete(
 
 async fn usage(State(library): State<Library>, request: LibraryRequest) -> Result<Response, Error> {
     let name = request.caller.require(Right::Read)?.library.clone();
-    let rows = library.read(move |view| state_machine::library::usage(view, &name)).await?;
+    let rows = library.read(move |view| state_library::library::usage(view, &name)).await?;
     let keys = rows.into_iter().map(|row| LibraryKeyUsage {
         key: row.key,
         assets: row.assets,

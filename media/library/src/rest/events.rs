@@ -9,7 +9,7 @@ use platform_log::{Subscription, Update};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use state_machine::{
+use state_library::{
     library as rows,
     library::{Event, RecordedEvent},
 };

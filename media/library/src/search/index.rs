@@ -6,7 +6,7 @@ use std::{
 };
 
 use proto::{error::NodeError, store::View, time::LogTime};
-use state_machine::{
+use state_library::{
     library as rows,
     library::{ReviewState, Stage},
 };

@@ -8,7 +8,7 @@ use media_model::{
     unit::{Seconds, Timestamp},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use state_machine::library::{ReviewState, Stage};
+use state_library::library::{ReviewState, Stage};
 
 use super::Term;
 use crate::change::stage;

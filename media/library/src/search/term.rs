@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use media_model::asset::AssetSource;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::library::{Category, DEPTH_MAX, ReviewState};
+use state_library::library::{Category, DEPTH_MAX, ReviewState};
 
 use crate::{change::source_name, details::comparable};
 

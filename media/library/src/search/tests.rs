@@ -5,10 +5,9 @@ use proto::{
     store::{Batch, Memory},
     time::LogTime,
 };
-use state_machine::{
-    Machine,
-    library::{Action, Change, Command, Details, Library, NewAsset},
-};
+use state_library::library::{Action, Change, Command, Details, Library, NewAsset};
+use state_machine::Machine;
+use state_registry::DOMAINS;
 
 use super::{AssetList, Index, Search, Term};
 
@@ -16,11 +15,16 @@ use super::{AssetList, Index, Search, Term};
 const DAY_START: u64 = 1_801_353_600_000;
 const HOUR: u64 = 3_600_000;
 
-#[derive(Default)]
 struct Node {
     machine: Machine,
     rows: Memory,
     index: Index,
+}
+
+impl Default for Node {
+    fn default() -> Self {
+        Self { machine: Machine::new(DOMAINS), rows: Memory::default(), index: Index::default() }
+    }
 }
 
 impl Node {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use parking_lot::{Mutex, MutexGuard};
 use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::{
+use state_library::{
     library as rows,
     library::{Command, PlayReport, Plays},
 };

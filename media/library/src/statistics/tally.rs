@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use state_machine::library::{AssetPlays, Plays};
+use state_library::library::{AssetPlays, Plays};
 
 /// Most assets with counts that wait for a report.
 const ASSETS_MAX: usize = 65_536;

@@ -24,7 +24,7 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::stream_cards;
+use state_streams::stream_cards;
 use tokio::{
     sync::broadcast::{self, error::RecvError},
     time::interval,

@@ -18,7 +18,7 @@ use media_sources::Outline;
 use media_speech::{TextWork, Words};
 use media_steps::{ExportNames, StepOutcome, StepWork};
 use platform_log::Update;
-use state_machine::library::{Event, Library};
+use state_library::library::{Event, Library};
 
 use super::{
     Attempt,

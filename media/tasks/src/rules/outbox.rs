@@ -6,7 +6,7 @@ use std::{
 };
 
 use proto::{backoff::Backoff, time::LogTime};
-use state_machine::tasks::QueuedCallback;
+use state_library::tasks::QueuedCallback;
 
 /// The attempts under way for one API key, so that its dead receiver holds up no other key.
 pub(crate) const SENDING_OF_KEY_MAX: usize = 16;

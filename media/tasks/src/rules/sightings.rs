@@ -7,7 +7,7 @@ use std::{
 
 use media_sources::Object;
 use proto::time::LogTime;
-use state_machine::tasks::Mark;
+use state_library::tasks::Mark;
 
 use super::names;
 

@@ -10,7 +10,7 @@ use live_core::{
 use live_origin::registry::{Grant, Verdict};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value, json};
-use state_machine::stream_bans::LABEL_BYTES_MAX;
+use state_streams::stream_bans::LABEL_BYTES_MAX;
 
 use super::{Answer, Before, Changes};
 use crate::client::{Failure, Request, fields_of, fresh_id};

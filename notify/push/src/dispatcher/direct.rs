@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use proto::error::NodeError;
-use state_machine::push::Kind;
+use state_chat_services::push::Kind;
 
 use super::Dispatcher;
 use crate::{direct::Direct, holder::Record};

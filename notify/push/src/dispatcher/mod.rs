@@ -27,11 +27,8 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::{
-    chat::Chat,
-    jobs::Job,
-    push::{self, Command, Dispatch, HolderAction, Push},
-};
+use state_chat_services::push::{self, Command, Dispatch, HolderAction, Push};
+use state_machine::{chat::Chat, jobs::Job};
 use tokio::{
     sync::Semaphore,
     task::JoinSet,

@@ -2,7 +2,7 @@
 
 use notify_providers::ApnsToken;
 use proto::error::{ErrorCode, NodeError};
-use state_machine::push::{self, HolderAction, SealedToken};
+use state_chat_services::push::{self, HolderAction, SealedToken};
 
 use super::Dispatcher;
 use crate::service::Clients;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use im_server::ConnectedDevice;
 use notify_providers::{Environment, Outcome, Report};
 use proto::{im::ConversationId, time::LogTime};
-use state_machine::push::{ClaimedPage, Failure, Kind, TargetId};
+use state_chat_services::push::{ClaimedPage, Failure, Kind, TargetId};
 
 use super::{
     Holder, Record,

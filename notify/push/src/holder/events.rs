@@ -6,7 +6,7 @@ use proto::{
     im::{Body, ConversationId, Entity, Event, Message, Sequence, UserId},
     time::LogTime,
 };
-use state_machine::push;
+use state_chat_services::push;
 
 use super::{Holder, schedule::WAITING_MAX};
 use crate::{

@@ -8,7 +8,7 @@ use std::{
 use notify_providers::{Outcome, Report};
 use proto::time::LogTime;
 use serde::{Deserialize, Serialize};
-use state_machine::push::{Kind, TargetId};
+use state_chat_services::push::{Kind, TargetId};
 
 use super::shown::make_room;
 use crate::{compose::Composed, counters};

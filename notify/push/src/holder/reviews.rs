@@ -7,7 +7,7 @@ use proto::{
     im::{Sequence, UserId},
     time::LogTime,
 };
-use state_machine::push::TargetId;
+use state_chat_services::push::TargetId;
 
 use super::{
     Delivery, Holder,

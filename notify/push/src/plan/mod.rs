@@ -19,7 +19,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ChatRows;
-use state_machine::push::{self, Target};
+use state_chat_services::push::{self, Target};
 
 pub(crate) use self::digest::is_pushed;
 use self::{digest::Digest, recovery::Scan, rules::Recipient};

@@ -6,7 +6,7 @@ use proto::{
     im::{ConversationId, UserId},
     time::LogTime,
 };
-use state_machine::push;
+use state_chat_services::push;
 
 use super::{PAGE_ROWS, Pass, Step};
 use crate::{

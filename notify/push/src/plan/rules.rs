@@ -5,7 +5,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ChatRows;
-use state_machine::push::Settings;
+use state_chat_services::push::Settings;
 
 use super::digest::{Digest, Item};
 use crate::{

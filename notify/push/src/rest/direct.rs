@@ -11,7 +11,7 @@ use proto::{
     store::View,
 };
 use state_chat::ChatRows;
-use state_machine::push;
+use state_chat_services::push;
 
 use super::{acting_user, check_length, read, status::delivery};
 use crate::{

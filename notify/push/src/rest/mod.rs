@@ -20,7 +20,7 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_machine::push::{self, Kind};
+use state_chat_services::push::{self, Kind};
 
 use crate::{dispatcher::DispatchWorker, service::Service};
 

@@ -12,10 +12,8 @@ use im_server::rest::message::parse;
 use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
 use platform_http::{Error, client_address, has_claim, rate_limit::network_of, rest::object};
 use proto::{error::ErrorCode, id::StreamName};
-use state_machine::{
-    push::Address,
-    stream_cards::{self, Command, Reminder, StreamCards},
-};
+use state_chat_services::push::Address;
+use state_streams::stream_cards::{self, Command, Reminder, StreamCards};
 use tokio::time::Instant;
 
 use super::{check_length, targets::validate};

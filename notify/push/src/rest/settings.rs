@@ -5,7 +5,7 @@ use im_core::wire::pb;
 use im_server::rest::ChatRestRequest;
 use jiff::tz::TimeZone;
 use platform_http::Error;
-use state_machine::push::{
+use state_chat_services::push::{
     self, Command, Preview, Push, QuietHours, QuietPeriod, Settings, SettingsChange,
 };
 

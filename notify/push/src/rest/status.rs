@@ -4,10 +4,8 @@ use axum::{Json, extract::State};
 use im_core::wire::pb;
 use im_server::rest::ChatRestRequest;
 use platform_http::Error;
-use state_machine::{
-    jobs::Job,
-    push::{self, Dispatch, Kind},
-};
+use state_chat_services::push::{self, Dispatch, Kind};
+use state_machine::jobs::Job;
 
 use super::{read, targets::is_served, wire_kind};
 use crate::{

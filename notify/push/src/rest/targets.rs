@@ -10,7 +10,9 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_machine::push::{self, Address, ApnsAddress, Command, Kind, Push, Target, TargetId};
+use state_chat_services::push::{
+    self, Address, ApnsAddress, Command, Kind, Push, Target, TargetId,
+};
 
 use super::{acting_user, read, wire_kind};
 use crate::{address, service::Service};

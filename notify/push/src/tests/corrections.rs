@@ -15,7 +15,8 @@ use proto::{
 };
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use state_chat::ChatRows;
-use state_machine::{chat::Chat, push::Kind};
+use state_chat_services::push::Kind;
+use state_machine::chat::Chat;
 
 use super::{
     rules::{NONE, PRIVATE, TEAM, connect, mentioning, with_group},

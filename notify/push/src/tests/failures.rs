@@ -1,7 +1,7 @@
 //! Services that are down, changes of holder, and overload.
 
 use proto::im::{Event, GroupKind};
-use state_machine::push::{self, Kind};
+use state_chat_services::push::{self, Kind};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM},

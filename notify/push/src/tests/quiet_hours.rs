@@ -1,7 +1,7 @@
 //! Quiet hours in civil time, and the summary at their end.
 
 use proto::im::GroupKind;
-use state_machine::push::{QuietHours, QuietPeriod, Settings, SettingsChange};
+use state_chat_services::push::{QuietHours, QuietPeriod, Settings, SettingsChange};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM, mentioning},

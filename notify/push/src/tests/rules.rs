@@ -11,10 +11,8 @@ use proto::{
     },
     time::LogTime,
 };
-use state_machine::{
-    chat::Chat,
-    push::{Kind, SettingsChange},
-};
+use state_chat_services::push::{Kind, SettingsChange};
+use state_machine::chat::Chat;
 
 use super::world::{World, user};
 

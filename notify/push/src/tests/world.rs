@@ -18,15 +18,16 @@ use proto::{
     store::{Batch, Memory},
     time::LogTime,
 };
+use state_chat_services::push::{
+    self, Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
+    Subscription, TargetId,
+};
 use state_machine::{
     Domain, Machine,
     chat::Chat,
     jobs::{Jobs, Leased as _},
-    push::{
-        self, Address, ApnsAddress, Command, Dispatch, HolderAction, Kind, Push, SettingsChange,
-        Subscription, TargetId,
-    },
 };
+use state_registry::DOMAINS;
 
 use crate::{
     Config,
@@ -70,7 +71,7 @@ impl World {
     pub(super) fn at(now: &str) -> Self {
         let now = time(now);
         let mut world = Self {
-            machine: Machine::default(),
+            machine: Machine::new(DOMAINS),
             rows: Memory::default(),
             now,
             holder: Holder::new(Config::default().policy(), now, Vec::new(), now),

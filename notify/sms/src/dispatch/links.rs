@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use notify_carriers::{Link, LinkStatus, Outcome, Protocol, Reports};
-use state_machine::sms::{AttemptId, Delivery, Receipt, Report, carriers};
+use state_chat_services::sms::{AttemptId, Delivery, Receipt, Report, carriers};
 use tokio::task::JoinSet;
 
 use super::{

@@ -16,7 +16,7 @@ use platform_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::{error::NodeError, time::LogTime};
-use state_machine::sms::{Command, Dispatch, Event, Output, Sms as Domain, Status};
+use state_chat_services::sms::{Command, Dispatch, Event, Output, Sms as Domain, Status};
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 

@@ -10,7 +10,7 @@ use std::{
 
 use notify_carriers::{Carrier, Submission};
 use proto::{store::View, time::LogTime};
-use state_machine::sms::{
+use state_chat_services::sms::{
     AttemptId, Cause, Claim, Decision, Fallback, Kind, Message, carriers, messages, queue,
 };
 
@@ -214,10 +214,11 @@ mod tests {
         time::LogTime,
     };
     use serde_json::json;
-    use state_machine::{
-        Machine,
-        sms::{Category, Cause, Command, Decision, Kind, MessageId, Sms, queue::Batch},
+    use state_chat_services::sms::{
+        Category, Cause, Command, Decision, Kind, MessageId, Sms, queue::Batch,
     };
+    use state_machine::Machine;
+    use state_registry::DOMAINS;
 
     use super::{Loads, Now, plan};
     use crate::{
@@ -245,7 +246,7 @@ mod tests {
             Batch { key: None, messages, repeat_after: Duration::ZERO, code_windows: Vec::new() };
         let command = state_machine::encode::<Sms>(&Command::Send(batch)).unwrap();
         let (mut rows, mut changes) = (Memory::default(), store::Batch::new());
-        Machine::default().apply(&rows, MORNING, Level::MAX, &command, &mut changes).unwrap();
+        Machine::new(DOMAINS).apply(&rows, MORNING, Level::MAX, &command, &mut changes).unwrap();
         rows.write(changes);
         rows
     }
@@ -301,7 +302,7 @@ mod tests {
         let number = setup.keys.number(&PhoneNumber::parse("+5491123456789").unwrap());
         let opt_out = state_machine::encode::<Sms>(&Command::OptOut { number, sealed: Vec::new() });
         let mut changes = store::Batch::new();
-        Machine::default()
+        Machine::new(DOMAINS)
             .apply(&rows, MORNING, Level::MAX, &opt_out.unwrap(), &mut changes)
             .unwrap();
         rows.write(changes);

@@ -2,7 +2,7 @@
 
 use notify_carriers::Ack;
 use platform_log::LogClient;
-use state_machine::sms::{Command, Report, Sms};
+use state_chat_services::sms::{Command, Report, Sms};
 use tokio::sync::mpsc;
 
 /// Most reports in one command. Their senders wait when as many are queued.

@@ -14,7 +14,7 @@ use platform_http::{
     rest::{Endpoints, Operation, PathParameters},
 };
 use proto::error::{ErrorCode, NodeError};
-use state_machine::sms::Command;
+use state_chat_services::sms::Command;
 
 use super::open;
 use crate::{Sms, reports};

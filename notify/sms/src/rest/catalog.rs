@@ -11,7 +11,7 @@ use platform_http::{
 };
 use proto::error::NodeError;
 use serde::{Deserialize, Serialize};
-use state_machine::sms::{
+use state_chat_services::sms::{
     Category, Channel, Command, Kind,
     catalog::{self, Catalog, Edit, Entry, Review, Spec, Usage},
 };

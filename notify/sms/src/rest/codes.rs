@@ -30,7 +30,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_machine::sms::{
+use state_chat_services::sms::{
     Channel, Command, Output,
     calls::CodeCall,
     codes::{CodeRequest, LogIn, Proof, Purpose, SignUp},

@@ -15,7 +15,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::sms::{
+use state_chat_services::sms::{
     Attempt, Category, Channel, Command, Digest, Kind, Message, MessageId, Output, Status, calls,
     messages,
     queue::{BATCH_MAX, Batch},

@@ -20,7 +20,7 @@ use serde::{
     Serialize,
     de::{DeserializeOwned, IntoDeserializer as _, value},
 };
-use state_machine::sms::Channel;
+use state_chat_services::sms::Channel;
 
 use crate::{Sms, language, number::PhoneNumber, setup::Setup, telemetry};
 

@@ -9,7 +9,7 @@ use platform_http::{
     Error,
     rest::{Endpoints, Operation, PathParameters},
 };
-use state_machine::sms::{
+use state_chat_services::sms::{
     Command,
     opt_outs::{self, OptOut},
 };

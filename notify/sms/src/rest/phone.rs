@@ -8,7 +8,7 @@ use platform_http::{
     rest::{Endpoints, Operation},
 };
 use proto::im::UserId;
-use state_machine::sms::{
+use state_chat_services::sms::{
     Command, Digest,
     codes::{Proof, Purpose},
     phones::{self, Authority, Binding, Phone},

@@ -9,7 +9,7 @@ use platform_http::{
     rest::{Endpoints, Operation},
 };
 use proto::{store::View, time::LogTime};
-use state_machine::sms::{
+use state_chat_services::sms::{
     Dispatch,
     carriers::{self, Link},
     counters::{self, Day, Row},

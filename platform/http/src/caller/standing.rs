@@ -15,7 +15,7 @@ use proto::{
 };
 use state_machine::{
     State,
-    agents::JobKey,
+    agent_model::JobKey,
     standings::{Derivation, Lapse, RoomCredential},
 };
 

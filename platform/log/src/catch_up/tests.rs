@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, sync::atomic::AtomicU32};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, join_all};
 use proto::{id::NodeId, level::Level, store::View, time::LogTime};
+use state_registry::DOMAINS;
 use tokio::time::timeout;
 
 use super::*;
@@ -24,7 +25,7 @@ struct ScriptedLog {
 impl ScriptedLog {
     fn start(round_takes: Duration) -> (Arc<Self>, LogClient) {
         let log = Arc::new(Self { round_takes, ..Self::default() });
-        (Arc::clone(&log), LogClient::new(log, Dispatcher::of(&Replica::default())))
+        (Arc::clone(&log), LogClient::new(log, Dispatcher::of(&Replica::new(DOMAINS))))
     }
 
     fn rounds(&self) -> u32 {

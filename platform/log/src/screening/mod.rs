@@ -102,7 +102,14 @@ impl LogClient {
         let log = self.clone();
         let command = command.to_vec();
         let result = self.read_with(permit, move |rows| {
-            state_machine::rehearse(log.state(), rows, log.log_time(), log.level(), &command)
+            state_machine::rehearse(
+                log.domains(),
+                log.state(),
+                rows,
+                log.log_time(),
+                log.level(),
+                &command,
+            )
         });
         match result.await {
             Ok(result) => result.filter(|result| is_rejection(&**result)).map(Ok),
@@ -121,6 +128,7 @@ impl LogClient {
         let rehearsed = catch_unwind(AssertUnwindSafe(|| {
             self.view(&mut |rows| {
                 drop(state_machine::rehearse(
+                    self.domains(),
                     self.state(),
                     rows,
                     self.log_time(),

@@ -21,6 +21,7 @@ use proto::{
     time::LogTime,
 };
 use state_machine::{chat::Chat, rooms::Rooms};
+use state_registry::DOMAINS;
 
 use super::{
     CommandSender, Screening,
@@ -59,7 +60,7 @@ impl View for Garbage {
 
 impl LaggingLog {
     fn start() -> (Arc<Self>, LogClient) {
-        let replica = Replica::default();
+        let replica = Replica::new(DOMAINS);
         let dispatcher = Dispatcher::of(&replica);
         let log = Arc::new(Self {
             replica: Mutex::new((replica, Memory::default())),

@@ -8,7 +8,7 @@ use instant_acme::{
 };
 use rcgen::KeyPair;
 use rustls::pki_types::PrivatePkcs8KeyDer;
-use state_machine::certificates::{Certificate, Subject};
+use state_cluster::certificates::{Certificate, Subject};
 use tokio::time::timeout;
 
 use super::schedule::Window;

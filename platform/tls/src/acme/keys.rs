@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use aws_lc_rs::digest::{SHA256, digest};
 use proto::time::LogTime;
 use rcgen::KeyPair;
-use state_machine::certificates::KeyId;
+use state_cluster::certificates::KeyId;
 use tokio::{fs, io::AsyncWriteExt as _};
 
 /// A new key is on disk before a row names it, so young files stay.

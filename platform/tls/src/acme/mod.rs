@@ -20,10 +20,8 @@ use mesh::Mesh;
 use platform_log::{LogClient, jobs::Runner};
 use proto::time::LogTime;
 use rcgen::KeyPair;
-use state_machine::{
-    certificates::{self, AcmeOrder, Certificate, KeyId, Subject},
-    jobs::{self, Job, JobId, Jobs},
-};
+use state_cluster::certificates::{self, AcmeOrder, Certificate, KeyId, Subject};
+use state_machine::jobs::{self, Job, JobId, Jobs};
 use tokio::sync::watch;
 
 pub use self::scrub::KeyScrub;

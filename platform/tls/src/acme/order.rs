@@ -11,7 +11,7 @@ use instant_acme::{
 };
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
-use state_machine::certificates::{
+use state_cluster::certificates::{
     self, AcmeOrder, Certificate, Certificates, Challenge, Command, KeyId, Progress,
 };
 use tokio::{sync::watch, time::timeout};

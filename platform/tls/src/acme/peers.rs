@@ -9,7 +9,8 @@ use platform_log::LogClient;
 use proto::id::NodeId;
 use rcgen::KeyPair;
 use serde::{Deserialize, Serialize};
-use state_machine::{certificates::KeyId, jobs::Jobs};
+use state_cluster::certificates::KeyId;
+use state_machine::jobs::Jobs;
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};
 
 use super::keys::{self, KeyFiles};
@@ -129,6 +130,7 @@ impl Peers {
 mod tests {
     use mesh::MemoryNetwork;
     use proto::time::LogTime;
+    use state_registry::DOMAINS;
 
     use super::{super::KeyScrubber, *};
 
@@ -137,7 +139,7 @@ mod tests {
         let (network, folder) = (MemoryNetwork::default(), tempfile::tempdir().unwrap());
         let [first, second] = [1, 2].map(|id| {
             let files = KeyFiles { folder: folder.path().join(format!("{id}")) };
-            let log = LogClient::in_memory(NodeId(id), || LogTime(0));
+            let log = LogClient::in_memory(DOMAINS, NodeId(id), || LogTime(0));
             Peers::start(files, Mesh::in_memory(&network, NodeId(id)), log)
         });
         let id = keys::id_of(&first.generate_key().await.unwrap());
@@ -158,7 +160,7 @@ mod tests {
         let (network, folder) = (MemoryNetwork::default(), tempfile::tempdir().unwrap());
         let start = |id| {
             let files = KeyFiles { folder: folder.path().join(format!("{id}")) };
-            let log = LogClient::in_memory(NodeId(id), || LogTime(0));
+            let log = LogClient::in_memory(DOMAINS, NodeId(id), || LogTime(0));
             Peers::start(files, Mesh::in_memory(&network, NodeId(id)), log)
         };
         let (first, second) = (start(1), start(2));

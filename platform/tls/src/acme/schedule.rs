@@ -3,10 +3,8 @@
 use std::{cmp::Reverse, time::Duration};
 
 use proto::time::LogTime;
-use state_machine::{
-    certificates::{Certificate, KeyId, Subject},
-    jobs::Policy,
-};
+use state_cluster::certificates::{Certificate, KeyId, Subject};
+use state_machine::jobs::Policy;
 
 /// Bounds of the CA's polling interval (RFC 9773 section 4.3).
 const ASK_AFTER_MIN: Duration = Duration::from_mins(1);

@@ -3,7 +3,7 @@
 use std::{fmt, io, path::PathBuf};
 
 use anyhow::Result;
-use state_machine::certificates::{self, KeyId};
+use state_cluster::certificates::{self, KeyId};
 use tokio::fs;
 
 use super::peers::Peers;

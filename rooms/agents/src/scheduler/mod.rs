@@ -10,7 +10,7 @@ use std::{
 };
 
 use proto::backoff::Backoff;
-use state_machine::agents::{Job, JobKey, Pool};
+use state_calls::agents::{Job, JobKey, Pool};
 use tokio::time::Instant;
 
 use crate::{host::ANSWER_WITHIN, worker::Worker};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use proto::{id::NodeId, time::LogTime};
-use state_machine::agents::{Job, JobKey, JobType, Pool, Status};
+use state_calls::agents::{Job, JobKey, JobType, Pool, Status};
 use tokio::time::Instant;
 
 use super::{OFFER_VALID_FOR, OFFERS_OF_WORKER_MAX, Scheduler};

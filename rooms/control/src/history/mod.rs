@@ -18,7 +18,7 @@ use proto::{
 };
 use rooms_signal::node_api::RoomPolicy;
 use sfu_shard::api::Measurement;
-use state_machine::call_history::{REPORT_SESSIONS_MAX, Report, Sample, SessionReport};
+use state_calls::call_history::{REPORT_SESSIONS_MAX, Report, Sample, SessionReport};
 use tokio::sync::mpsc;
 
 use super::Control;

@@ -6,7 +6,7 @@ use platform_auth::Reloadable;
 use platform_log::{LogClient, Update};
 use proto::level::Level;
 use rooms_signal::node_api::{HistoryPolicy, RoomPolicy};
-use state_machine::call_history::{self, CallHistory, Command, Report, Settings};
+use state_calls::call_history::{self, CallHistory, Command, Report, Settings};
 use tokio::sync::mpsc;
 
 /// How soon a new leader or a reloaded configuration changes the cluster's settings.

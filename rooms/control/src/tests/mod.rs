@@ -35,6 +35,7 @@ use rooms_signal::{
 use rooms_webhooks::Webhooks;
 use sfu_shard::api::{Event, ShardConfig, Timeouts};
 use state_machine::rooms::Rooms;
+use state_registry::DOMAINS;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
@@ -89,7 +90,7 @@ fn house() -> House {
 }
 
 fn new_log() -> (Arc<MemoryLog>, LogClient) {
-    MemoryLog::start(HERE, || NOW)
+    MemoryLog::start(DOMAINS, HERE, || NOW)
 }
 
 fn house_with(log: (Arc<MemoryLog>, LogClient)) -> House {

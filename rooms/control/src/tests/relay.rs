@@ -6,6 +6,7 @@ use proto::{
     room::command::ParticipantAction,
 };
 use sfu_shard::api::{SpeakerChange, TapId};
+use state_registry::DOMAINS;
 use tokio::time::timeout;
 
 use super::*;
@@ -28,7 +29,7 @@ impl Span {
         let network = MemoryNetwork::default();
         network.cut_off(ELSEWHERE, true);
         let near = house_in(&network, new_log());
-        let far = house_in(&network, MemoryLog::start(ELSEWHERE, || NOW));
+        let far = house_in(&network, MemoryLog::start(DOMAINS, ELSEWHERE, || NOW));
         // As leaders they would remove each other's participants.
         near.peers.send_replace([(ELSEWHERE, 1)].into());
         let mut ada = far.join("ada").await;
@@ -127,7 +128,7 @@ async fn speakers_quality_and_the_first_subscriber_cross_a_link_that_comes_after
 async fn a_track_keeps_its_key_when_its_publisher_migrates_from_an_unreachable_node() {
     let mut span = Span::start().await;
     let node = NodeId(8);
-    let _third = house_in(&span.network, MemoryLog::start(node, || NOW));
+    let _third = house_in(&span.network, MemoryLog::start(DOMAINS, node, || NOW));
     span.link().await;
     span.network.cut_off(ELSEWHERE, true);
     span.shows_muted(true).await;

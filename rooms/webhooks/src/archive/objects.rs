@@ -2,7 +2,7 @@
 
 use aws_lc_rs::digest::{SHA256, digest};
 use state_machine::{
-    library::{day_of, rfc3339},
+    dates::{day_of, rfc3339},
     outbox::{Ack, Entry},
 };
 

@@ -6,10 +6,8 @@ use md5::{Digest as _, Md5};
 use proto::time::LogTime;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
-use state_machine::{
-    outbox::Webhook,
-    stream_sessions::{self, EndReason, Session},
-};
+use state_machine::outbox::Webhook;
+use state_streams::stream_sessions::{self, EndReason, Session};
 
 use super::{CallbackKind, Template};
 

@@ -15,10 +15,8 @@ use std::time::Duration;
 use platform_log::LogClient;
 use proto::error::NodeError;
 use serde_json::Value;
-use state_machine::{
-    outbox::{Webhook, WebhookKind},
-    stream_sessions::{self, Session},
-};
+use state_machine::outbox::{Webhook, WebhookKind};
+use state_streams::stream_sessions::{self, Session};
 
 use self::callback::{Callback, File};
 pub(crate) use self::config::Template;

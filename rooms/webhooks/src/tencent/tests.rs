@@ -8,9 +8,10 @@ use proto::{
     time::LogTime,
 };
 use serde_json::json;
-use state_machine::{
-    outbox::{Payload, Subject},
-    stream_sessions::{Change, ChangeKind, Command, Feed, ReportId, Source, StreamSessions, Video},
+use state_machine::outbox::{Payload, Subject};
+use state_registry::DOMAINS;
+use state_streams::stream_sessions::{
+    Change, ChangeKind, Command, Feed, ReportId, Source, StreamSessions, Video,
 };
 
 use super::*;
@@ -95,7 +96,7 @@ fn a_receiver_gets_only_the_callbacks_that_it_names() {
 
 #[tokio::test]
 async fn a_file_has_the_size_and_query_of_its_own_session_and_of_no_later_one() {
-    let (memory, log) = MemoryLog::start(NodeId(1), || NOW);
+    let (memory, log) = MemoryLog::start(DOMAINS, NodeId(1), || NOW);
     memory.set_level(Level::STORE);
     let feed = Feed {
         source: Some(Source { query: "user=ada".to_owned(), ..Source::default() }),

@@ -6,16 +6,16 @@ use proto::{
     id::{Identity, RoomName},
     level::Level,
 };
+use state_machine::{
+    State, Transaction,
+    agent_table::{self, ID_COUNT},
+    outbox::mix,
+    rooms::is_mix_room,
+};
 
 use super::{
     Agents, Dispatch, DispatchSpec, Event, JOBS_MAX, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job,
     JobKey, JobType, Pool, Status, put_job,
-};
-use crate::{
-    State, Transaction,
-    agent_table::{self, ID_COUNT},
-    mixes,
-    outbox::mix,
 };
 
 /// The alphabet of sids.
@@ -97,7 +97,7 @@ fn free_jobs(state: &State, level: Level, room: &RoomName) -> usize {
 
 fn add_default_dispatch(tx: &mut Transaction<'_>, room: &RoomName) {
     // An agent would speak into the mix.
-    if mixes::is_mix_room(room) {
+    if is_mix_room(room) {
         return;
     }
 

@@ -13,13 +13,15 @@ use proto::{
         model::{ATTRIBUTES_BYTES_MAX, METADATA_BYTES_MAX, NAME_BYTES_MAX},
     },
 };
+use state_machine::{
+    Domain as _, Transaction, agent_model::RoomDispatches, agent_table, rooms::Rooms,
+};
 
 use super::{
     AgentTable, Agents, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCH_BYTES_OF_ROOM_MAX,
     DISPATCHES_OF_ROOM_MAX, Dispatch, DispatchSpec, Event, Opening, check_agent, check_length,
     creation, lifecycle, select_jobs,
 };
-use crate::{Domain as _, Transaction, agent_model::RoomDispatches, agent_table, rooms::Rooms};
 
 /// The agent of a deleted dispatch has this long to leave by itself.
 const STOP_WITHIN: Duration = Duration::from_secs(3);

@@ -13,13 +13,13 @@ use proto::{
         model::NAME_BYTES_MAX,
     },
 };
+use state_machine::{Domain as _, Transaction, rooms::Rooms};
 
 use super::{
     ATTEMPTS_MAX, Assignment, JOIN_WITHIN, Job, JobAction, JobKey, Outcome, Presence,
     REJOIN_WITHIN, RestartPolicy, Status, WorkerSocket, check_length, creation, put_job,
     remove_job, webhooks,
 };
-use crate::{Domain as _, Transaction, rooms::Rooms};
 
 /// The pauses before restarts. The first restart has none, because somebody is waiting.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));

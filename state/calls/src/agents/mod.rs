@@ -5,8 +5,8 @@
 //! and jobs; workers and their load are soft state of `rooms-agents`. A worker gets a job's token
 //! only after the log has assigned the job to it, so no job runs twice.
 //!
-//! These jobs are not those of [`crate::jobs`]: they run outside the nodes, and outlive the node
-//! that assigned them.
+//! These jobs are not those of [`state_machine::jobs`]: they run outside the nodes, and outlive the
+//! node that assigned them.
 //!
 //! Codemap: `dispatches` their commands and limits; `creation` which jobs a room needs; `lifecycle`
 //! assignment, end and restart of a job; `room_events` what joins and departures mean for jobs;
@@ -30,16 +30,16 @@ use proto::{
     room::{self, RoomSettings, model::NAME_BYTES_MAX},
 };
 use serde::{Deserialize, Serialize};
-
-pub use self::{creation::id_from, dispatches::missing_specs};
-use crate::{Domain, Tick, Transaction, agent_table, standing_table};
-pub use crate::{
+use state_machine::{Domain, Growth, Tick, Transaction, agent_table, standing_table};
+pub use state_machine::{
     agent_model::{
         Assignment, Dispatch, DispatchSpec, JOIN_WITHIN, Job, JobKey, JobType, Outcome, Pool,
         Presence, REJOIN_WITHIN, RestartPolicy, Status, WorkerSocket,
     },
     agent_table::AgentTable,
 };
+
+pub use self::{creation::id_from, dispatches::missing_specs};
 
 /// Most pools of a cluster.
 pub const POOLS_MAX: usize = 1_024;
@@ -170,6 +170,7 @@ pub struct Agents;
 
 impl Domain for Agents {
     const TAG: u8 = agent_table::TAG;
+    const TRACE_NAME: &'static str = "state::agents::Agents";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -216,6 +217,12 @@ impl Domain for Agents {
             Some(Command::Job(job.key.clone(), detach))
         };
         tick.state.agents.jobs().filter_map(due).take(DUE_MAX).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

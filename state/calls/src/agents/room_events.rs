@@ -8,12 +8,12 @@ use proto::{
     level::Level,
     room::{self, LeaveReason, Participant, event::EventKind},
 };
+use state_machine::{Transaction, agent_table};
 
 use super::{
     Job, Outcome, Presence, REJOIN_WITHIN, Status, WorkerSocket, creation, lifecycle, put_job,
     remove_job, select_jobs, webhooks,
 };
-use crate::{Transaction, agent_table};
 
 /// The processes of a killed worker notice its death and leave in good order. A good-bye that
 /// follows the end of the worker's socket this closely is therefore no success.

@@ -14,22 +14,28 @@ use proto::{
     },
     store::{Direction, ScanControl, View as _, space},
 };
+use state_machine::{Domain as _, Machine, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     ATTEMPTS_MAX, Agents, Command, DISPATCH_BYTES_OF_MEETING_MAX, DISPATCHES_OF_ROOM_MAX,
     DispatchSpec, JOBS_OF_MEETING_MAX, JOBS_OF_ROOM_MAX, Job, JobAction, JobType, Opening, Outcome,
     Pool, RestartPolicy, Status, WorkerSocket,
 };
-use crate::{Domain as _, Machine, tests::Replica};
 
 const ROOM: &str = "hall";
 const WORKER: &str = "AW_1";
 
 /// One room and its agents.
-#[derive(Default)]
 struct Hall {
     replica: Replica,
     joins: u32,
+}
+
+impl Default for Hall {
+    fn default() -> Self {
+        Self { replica: Replica::new(DOMAINS), joins: 0 }
+    }
 }
 
 impl Hall {
@@ -47,7 +53,7 @@ impl Hall {
     /// Applies a command, and checks that a restart of the node would lose nothing.
     fn apply(&mut self, command: &Command) -> Result<(), NodeError> {
         let result = self.replica.apply::<Agents>(command);
-        let restored = Machine::restore(&self.replica.rows).unwrap();
+        let restored = Machine::restore(DOMAINS, &self.replica.rows).unwrap();
         assert_eq!(restored.state().agents, self.replica.machine.state().agents);
         result
     }

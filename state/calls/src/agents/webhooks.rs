@@ -4,9 +4,9 @@ use alloc::string::ToString as _;
 
 use proto::time::LogTime;
 use serde_json::json;
+use state_machine::{Transaction, outbox};
 
 use super::{Job, JobType, Outcome};
-use crate::{Transaction, outbox};
 
 pub(super) fn started(tx: &mut Transaction<'_>, job: &Job) {
     record(tx, "agent_job_started", job, None);

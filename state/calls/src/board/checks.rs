@@ -7,9 +7,9 @@ use proto::{
     id::{Identity, RoomName},
     room::{Participant, Reject},
 };
+use state_machine::State;
 
 use super::{Actor, Board, Kind, Shape};
-use crate::State;
 
 /// Most pages of a board.
 pub const PAGES_MAX: usize = 100;

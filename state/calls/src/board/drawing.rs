@@ -8,6 +8,7 @@ use proto::{
     level::Level,
     media::Source,
 };
+use state_machine::{State, Transaction, key};
 
 use super::{
     Actor, Element, Shape,
@@ -16,7 +17,6 @@ use super::{
     rows::{self, Change, ELEMENTS},
     shares::{self, MEETING_ELEMENT_BYTES_MAX},
 };
-use crate::{State, Transaction, key};
 
 pub(super) fn draw(
     tx: &mut Transaction<'_>,

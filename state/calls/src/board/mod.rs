@@ -22,6 +22,7 @@ use proto::{
     level::Level,
     room::{self, event::EventKind},
 };
+use state_machine::{Domain, Growth, Transaction, blobs};
 
 use self::rows::{BOARDS, Change, LEDGERS};
 pub use self::{
@@ -35,13 +36,13 @@ pub use self::{
         MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, check_slide_fits,
     },
 };
-use crate::{Domain, Transaction, blobs};
 
 /// The domain of whiteboards.
 pub struct Boards;
 
 impl Domain for Boards {
     const TAG: u8 = 28;
+    const TRACE_NAME: &'static str = "state::board::Boards";
     type Command = Command;
     /// The version of the board after the command.
     type Output = u32;
@@ -91,6 +92,16 @@ impl Domain for Boards {
                 }
                 _ => {}
             }
+        }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        use Action::{Clear, Draw, Erase, RemovePage, SetPage, SetPageWithinShare, Update};
+        match self.action {
+            SetPage(_) | SetPageWithinShare(_) | Draw { .. } => true,
+            Update(_) | RemovePage { .. } | Erase { .. } | Clear { .. } => false,
         }
     }
 }

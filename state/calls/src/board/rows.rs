@@ -4,12 +4,12 @@ use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{id::RoomName, store::View};
 use serde::{Deserialize, Serialize};
-
-use super::{Board, Boards, Element};
-use crate::{
+use state_machine::{
     Table, Transaction, key,
     rooms::{RoomEvent, Rooms},
 };
+
+use super::{Board, Boards, Element};
 
 /// By room. A room without a row has the default board.
 pub(super) const BOARDS: Table<Board> = Table::of::<Boards>(0);

@@ -7,9 +7,9 @@ use proto::{
     id::RoomName,
     store::View,
 };
+use state_machine::{State, blobs};
 
 use super::rows;
-use crate::{State, blobs};
 
 /// Most bytes of the elements of a meeting's boards.
 pub const MEETING_ELEMENT_BYTES_MAX: usize = 32 << 20;

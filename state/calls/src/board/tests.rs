@@ -10,21 +10,22 @@ use proto::{
     room::{Participant, command::Action as RoomAction},
     store::{Direction, View as _, space},
 };
+use state_machine::{
+    Domain as _,
+    blobs::{self, Blobs, Place},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     Action, Actor, BOARD_BYTES_MAX, Boards, Command, HOST_RESERVE_BYTES, Kind,
     MEETING_ELEMENT_BYTES_MAX, MEETING_SLIDE_BYTES_MAX, MEETING_SLIDES_MAX, PAGES_MAX, POINTS_MAX,
     Page, Shape, Update, elements, of_room, rows,
 };
-use crate::{
-    Domain as _,
-    blobs::{self, Blobs, Place},
-    tests::Replica,
-};
 
 /// A room with two pupils who may send data, and one who may not.
 fn class() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("class");
     for (identity, can_publish_data) in [("pupil-1", true), ("pupil-2", true), ("silent", false)] {
         let permission = Permission { can_publish_data, ..Permission::default() };

@@ -3,15 +3,11 @@
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{im::UserId, level::Level, store::after_prefix};
+use state_machine::{Transaction, erasure_table, key, table::VISITED_ROWS_MAX};
 
 use super::{
     Session,
     rows::{self, SESSIONS_BY_IDENTITY},
-};
-use crate::{
-    Transaction,
-    erasures::{self, ROWS_MAX},
-    key,
 };
 
 /// Removes some of their sessions that have ended, and returns the key of the next.
@@ -22,7 +18,7 @@ pub(super) fn erase(
 ) -> Option<Vec<u8>> {
     // Keys are ordered otherwise than ids.
     let prefixes: BTreeSet<Vec<u8>> = people.iter().map(|user| key(&[user.as_str()])).collect();
-    let mut left = ROWS_MAX;
+    let mut left = VISITED_ROWS_MAX;
 
     for prefix in prefixes.iter().filter(|prefix| from < after_prefix(prefix).as_slice()) {
         for session in SESSIONS_BY_IDENTITY.page(tx, prefix, from, left) {
@@ -43,7 +39,7 @@ pub(super) fn on_ended(tx: &mut Transaction<'_>, session: &Session) {
     }
 
     let user = UserId::try_from(session.identity.as_str()).ok();
-    let erasure = user.and_then(|user| erasures::of_user(tx, &user));
+    let erasure = user.and_then(|user| erasure_table::of_user(tx, &user));
     if erasure.is_some_and(|erasure| erasure.erased_at.is_none_or(|at| session.joined_at <= at)) {
         rows::remove_session(tx, session.key);
     }

@@ -27,6 +27,7 @@ mod webhook;
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{error::NodeError, id::NodeId, im::UserId, level::Level, room};
+use state_machine::{Domain, Growth, Tick, Transaction};
 
 pub use self::{
     findings::{Finding, FindingKind, findings},
@@ -36,7 +37,6 @@ pub use self::{
     queries::{CallFilter, Page, call, calls, session, sessions, settings},
     samples::{SAMPLES_MAX, Sample},
 };
-use crate::{Domain, Tick, Transaction};
 
 /// The most sessions in one [`Report`], so that it does not hold up calls.
 pub const REPORT_SESSIONS_MAX: usize = 256;
@@ -48,6 +48,7 @@ pub struct CallHistory;
 
 impl Domain for CallHistory {
     const TAG: u8 = 29;
+    const TRACE_NAME: &'static str = "state::call_history::CallHistory";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -78,6 +79,12 @@ impl Domain for CallHistory {
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         sweep::due(tick).into_iter().collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -6,12 +6,12 @@ use proto::{
     id::{Identity, RoomName},
     store::View,
 };
+use state_machine::key;
 
 use super::{
     Call, Sample, Session, Settings,
     rows::{self, CALL_IDS, CALLS, CALLS_BY_ROOM, SESSIONS, SESSIONS_BY_IDENTITY},
 };
-use crate::key;
 
 /// Calls that one page looks at. It may so be short, or empty, and still have a successor.
 const VISITS_MAX: usize = 2_000;

@@ -7,6 +7,7 @@ use proto::{
     id::{Identity, NodeId, RoomName},
     room::{Device, Event, LeaveReason, Participant, event::EventKind},
 };
+use state_machine::Transaction;
 
 use super::{
     Call, CallHistory, Departure, Evicted, NodeFate, ROOM_SESSIONS_MAX, Session, Stay, erasure,
@@ -15,7 +16,6 @@ use super::{
     rows::{self, SUMMARIES, SUSPECTS, Suspect},
     shares,
 };
-use crate::Transaction;
 
 /// Clients notice a dead node sooner than the leader does, which may need an election first.
 const SUSPECT_FOR: Duration = Duration::from_secs(15);

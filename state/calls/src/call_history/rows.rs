@@ -8,9 +8,9 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, key};
 
 use super::{Call, CallHistory, Sample, Session, Settings, model::SessionKey, shares};
-use crate::{Table, Transaction, key};
 
 /// One row.
 const HEAD: Table<Head> = Table::of::<CallHistory>(0);

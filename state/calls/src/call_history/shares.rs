@@ -12,13 +12,13 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use state_machine::{Table, Transaction};
 
 use super::{
     CallHistory,
     model::SessionKey,
     rows::{text_key, timed_key},
 };
-use crate::{Table, Transaction};
 
 /// A share is one in so many of the sessions that are kept.
 const SHARES: u32 = 10;

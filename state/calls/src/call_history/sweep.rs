@@ -4,6 +4,7 @@ use alloc::{collections::BTreeSet, vec};
 use core::time::Duration;
 
 use proto::{id::NodeId, level::Level, store::View, time::LogTime};
+use state_machine::{Tick, Transaction};
 
 use super::{
     CallHistory, Command, Evicted,
@@ -12,7 +13,6 @@ use super::{
     rows::{self, ENDED, SUMMARIES, SUSPECTS},
     shares, webhook,
 };
-use crate::{Tick, Transaction};
 
 /// Sessions that one command judges or removes at most, so that it does not hold up calls.
 const SESSIONS_MAX: usize = 256;

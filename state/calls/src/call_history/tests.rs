@@ -12,9 +12,10 @@ use proto::{
     store::space,
     time::LogTime,
 };
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
 
 use super::*;
-use crate::tests::Replica;
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -81,7 +82,7 @@ fn sample(index: u64, down_loss_permille: u32) -> Sample {
 
 #[test]
 fn a_call_lasts_from_the_first_join_to_the_last_departure() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     assert_eq!(all_calls(&replica), []);
 
@@ -113,7 +114,7 @@ fn a_call_lasts_from_the_first_join_to_the_last_departure() {
 #[test]
 fn a_node_that_sessions_leave_is_called_lost_only_if_it_vanishes_unannounced() {
     let story_with = |is_stopping: bool, reachable: &[u16]| {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         for session in ["migrates", "rejoins.1"] {
             join(&mut replica, "hall", session, 2);
             report(&mut replica, session, is_stopping, Vec::new());
@@ -145,7 +146,7 @@ fn a_short_incident_keeps_its_edges_in_a_series_of_eight_hours() {
     }
     assert_eq!(series.len(), SAMPLES_MAX);
 
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "pupil", 2);
     let found = findings(&latest_sessions(&replica)[0].0, &series);
     let (from, until) = (LogTime(5_000_000), Some(LogTime(5_015_000)));
@@ -154,7 +155,7 @@ fn a_short_incident_keeps_its_edges_in_a_series_of_eight_hours() {
 
 #[test]
 fn a_repeated_report_changes_nothing_and_a_late_one_counts() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "pupil", 2);
     replica.room("hall", Action::Close).unwrap();
 
@@ -170,7 +171,7 @@ fn a_repeated_report_changes_nothing_and_a_late_one_counts() {
 
 #[test]
 fn retention_counts_for_each_session_and_leaves_no_row_behind() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "teacher", 1);
     join(&mut replica, "hall", "pupil", 2);
     report(&mut replica, "pupil", false, vec![sample(0, 0)]);
@@ -190,7 +191,7 @@ fn retention_counts_for_each_session_and_leaves_no_row_behind() {
 
 #[test]
 fn beyond_the_limit_the_sessions_that_ended_first_give_way() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     configure(&mut replica, Settings { sessions_max: 2, ..Settings::DEFAULT });
     join(&mut replica, "open", "teacher", 1);
     for room in ["first", "second"] {
@@ -205,7 +206,7 @@ fn beyond_the_limit_the_sessions_that_ended_first_give_way() {
 
 #[test]
 fn one_room_keeps_no_more_than_its_share() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for number in 0..ROOM_SESSIONS_MAX + 3 {
         join(&mut replica, "hall", &format!("restless.{number}"), 1);
     }
@@ -215,7 +216,7 @@ fn one_room_keeps_no_more_than_its_share() {
 
 /// A history of 100 sessions, in which Ada has left the rooms `yard` and `hall`.
 fn small_history() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     configure(&mut replica, Settings { sessions_max: 100, ..Settings::DEFAULT });
     for room in ["yard", "hall"] {
         visit(&mut replica, room, "ada", 0);
@@ -266,7 +267,7 @@ fn a_meeting_with_ever_new_identities_and_rooms_displaces_only_its_own_sessions(
 
 #[test]
 fn without_a_retention_nothing_is_recorded() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     configure(&mut replica, Settings { retention_days: 0, ..Settings::DEFAULT });
     join(&mut replica, "hall", "teacher", 1);
     report(&mut replica, "teacher", false, vec![sample(0, 0)]);
@@ -275,7 +276,7 @@ fn without_a_retention_nothing_is_recorded() {
 
 #[test]
 fn calls_are_found_by_room_and_identity_page_by_page() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for (room, session) in [("a", "x.1"), ("b", "x.2"), ("a", "y.3"), ("a", "x.4"), ("ab", "xy.5")]
     {
         join(&mut replica, room, session, 1);
@@ -304,7 +305,7 @@ fn calls_are_found_by_room_and_identity_page_by_page() {
 
 #[test]
 fn a_client_that_closes_its_socket_before_any_media_has_never_connected() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "pupil", 1);
     leave(&mut replica, "hall", "pupil", LeaveReason::SignalLost);
 

@@ -3,9 +3,9 @@
 use alloc::{format, string::ToString as _, vec::Vec};
 
 use serde_json::{Value, json};
+use state_machine::{Transaction, outbox};
 
 use super::{Call, Finding, Sample, Session, findings, queries};
-use crate::{Transaction, outbox};
 
 /// The most sessions in a summary. The API has the others.
 const SESSIONS_MAX: usize = 100;

@@ -22,8 +22,7 @@ use proto::{
     store::View,
 };
 use serde::{Deserialize, Serialize};
-
-use crate::{Domain, State, Table, Transaction, key};
+use state_machine::{Domain, Growth, State, Table, Transaction, key};
 
 /// By the participant's sid and the blob's key.
 const BLOBS: Table<DataBlob> = Table::of::<DataBlobs>(0);
@@ -51,6 +50,7 @@ pub struct DataBlobs;
 
 impl Domain for DataBlobs {
     const TAG: u8 = 20;
+    const TRACE_NAME: &'static str = "state::data_blobs::DataBlobs";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -99,6 +99,14 @@ impl Domain for DataBlobs {
                 }
                 _ => {}
             }
+        }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Store(..) => true,
         }
     }
 }

@@ -11,9 +11,9 @@ use proto::{
     level::Level,
     store::View,
 };
+use state_machine::{Table, Transaction};
 
 use super::DataBlobs;
-use crate::{Table, Transaction};
 
 /// Bytes of data blobs that every participant may have.
 pub(super) const ALLOWANCE_BYTES: usize = 2 << 10;

@@ -12,14 +12,15 @@ use proto::{
         data_blob::{DATA_BLOB_BYTES_MAX, DATA_BLOBS_MAX, DataBlob},
     },
 };
+use state_machine::{
+    rooms::{RoomTransactions, Rooms},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     BLOBS, Command, DataBlobs, Requester, contents,
     shares::{ALLOWANCE_BYTES, BY_MEETING, BY_OWNER, MEETING_SHARED_BYTES_MAX},
-};
-use crate::{
-    rooms::{RoomTransactions, Rooms},
-    tests::Replica,
 };
 
 fn requester(room: &str, identity: &str) -> Requester {
@@ -59,7 +60,7 @@ fn rows(replica: &Replica) -> usize {
 
 #[test]
 fn each_participant_has_bytes_of_its_own_and_a_replaced_blob_frees_them() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let ada = enter(&mut replica, "ada", Permission::default());
     let ben = enter(&mut replica, "ben", Permission::default());
 
@@ -74,7 +75,7 @@ fn each_participant_has_bytes_of_its_own_and_a_replaced_blob_frees_them() {
 
 #[test]
 fn a_participant_with_the_most_blobs_can_only_replace_one() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let ada = enter(&mut replica, "ada", Permission::default());
     for key in 0..DATA_BLOBS_MAX {
         assert_eq!(store(&mut replica, &ada, &key.to_string(), 1), Ok(()));
@@ -85,7 +86,7 @@ fn a_participant_with_the_most_blobs_can_only_replace_one() {
 
 #[test]
 fn storing_needs_the_permission_and_hidden_owners_stay_hidden() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let silent = Permission { can_publish_data: false, ..Permission::default() };
     let viewer = enter(&mut replica, "viewer", silent);
     let hidden = enter(&mut replica, "bot", Permission { hidden: true, ..Permission::default() });
@@ -98,7 +99,7 @@ fn storing_needs_the_permission_and_hidden_owners_stay_hidden() {
 
 #[test]
 fn blobs_end_with_their_session_and_with_the_room() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let ada = enter(&mut replica, "ada", Permission::default());
     store(&mut replica, &ada, "a", 1).unwrap();
 
@@ -115,7 +116,7 @@ fn blobs_end_with_their_session_and_with_the_room() {
 
 #[test]
 fn blobs_move_with_their_participant() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let ada = enter(&mut replica, "ada", Permission::default());
     store(&mut replica, &ada, "a", 1).unwrap();
 
@@ -132,7 +133,7 @@ fn blobs_move_with_their_participant() {
 
 #[test]
 fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let ada = enter(&mut replica, "ada", Permission::default());
     store(&mut replica, &ada, "a", 1).unwrap();
 
@@ -151,7 +152,7 @@ fn blobs_stay_in_the_source_room_of_a_forwarded_participant() {
 
 #[test]
 fn large_blobs_share_the_bytes_of_their_meeting_until_their_owners_leave() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let rooms = [0, 1].map(|number| RoomName::from("hall").breakout(number));
     let largest = DATA_BLOB_BYTES_MAX - 1;
     for number in 0..MEETING_SHARED_BYTES_MAX / (DATA_BLOB_BYTES_MAX - ALLOWANCE_BYTES) {

@@ -11,13 +11,13 @@ use proto::{
         command::{Action, ParticipantAction},
     },
 };
-
-use super::{Breakout, Door, announce_change, check_length, check_open, visitors};
-use crate::{
+use state_machine::{
     Domain, Transaction, egress, ingress,
     rooms::Rooms,
     standing_table::{self, Share},
 };
+
+use super::{Breakout, Door, announce_change, check_length, check_open, visitors};
 
 /// Most breakout rooms of one room.
 pub const BREAKOUTS_MAX: usize = 50;

@@ -23,22 +23,22 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-pub use self::{
-    breakouts::BREAKOUTS_MAX,
-    visitors::{KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, verdict, visitor, visitors, waiting},
-};
-use crate::{
-    Domain, Tick, Transaction, door_table, outbox,
+use state_machine::{
+    Domain, Growth, Tick, Transaction, door_table, outbox,
     rooms::{RoomEvent, Rooms},
     standing_table,
 };
-pub use crate::{
+pub use state_machine::{
     door_model::{
         Admission, Breakout, Door, MEETING_KEPT_FOR, Verdict, Visitor, Waiting, with_sound,
         without_sound,
     },
     door_table::DoorTable,
+};
+
+pub use self::{
+    breakouts::BREAKOUTS_MAX,
+    visitors::{KNOCK_LASTS, VISITORS_MAX, WAITING_MAX, verdict, visitor, visitors, waiting},
 };
 
 /// Most doors of all rooms.
@@ -106,6 +106,7 @@ pub struct Doors;
 
 impl Domain for Doors {
     const TAG: u8 = door_table::TAG;
+    const TRACE_NAME: &'static str = "state::doors::Doors";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -177,6 +178,12 @@ impl Domain for Doors {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let due = tick.state.doors.due(tick.now).take(EXPIRIES_MAX);
         due.map(|room| Command { room: room.clone(), action: Action::Expire }).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -10,13 +10,13 @@ use proto::{
         event::EventKind,
     },
 };
-
-use super::{Admission, Door, breakouts::is_person, visitors};
-use crate::{
+use state_machine::{
     Domain as _, Transaction, door_table, ingress,
     rooms::Rooms,
     standing_table::{self, Share},
 };
+
+use super::{Admission, Door, breakouts::is_person, visitors};
 
 pub(super) fn update_standings(tx: &mut Transaction<'_>, event: &room::Event) {
     let room = &event.room;

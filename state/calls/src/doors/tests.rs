@@ -15,17 +15,18 @@ use proto::{
     },
     time::LogTime,
 };
-
-use super::{
-    Action, Breakout, Command, Doors, KNOCK_LASTS, MEETING_KEPT_FOR, Verdict, WAITING_MAX, verdict,
-    visitor, waiting, with_sound, without_sound,
-};
-use crate::{
+use state_machine::{
     Machine,
     door_model::WAITING_ROOM_KEPT_FOR,
     rooms::RoomTransactions,
     standings::{Derivation, Lapse},
-    tests::Replica,
+    testing::Replica,
+};
+use state_registry::DOMAINS;
+
+use super::{
+    Action, Breakout, Command, Doors, KNOCK_LASTS, MEETING_KEPT_FOR, Verdict, WAITING_MAX, verdict,
+    visitor, waiting, with_sound, without_sound,
 };
 
 /// Identities of the form that links give.
@@ -40,7 +41,7 @@ const WAITING_ROOM: Action = Action::Set { locked: None, waiting_room: Some(true
 /// Applies a command for the room "class", and checks that a restart would change nothing.
 fn act(replica: &mut Replica, action: Action) -> Result<(), ErrorCode> {
     let outcome = replica.apply::<Doors>(&Command { room: "class".into(), action });
-    let restored = Machine::restore(&replica.rows).unwrap();
+    let restored = Machine::restore(DOMAINS, &replica.rows).unwrap();
     assert_eq!(restored.state().doors, replica.machine.state().doors);
     outcome.map_err(|error| error.code)
 }
@@ -135,7 +136,7 @@ fn pass(replica: &mut Replica, time: Duration) {
 
 #[test]
 fn a_lock_outlasts_the_loss_of_a_node_and_ends_with_the_meeting() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     assert_eq!(act(&mut replica, LOCK), Err(ErrorCode::RoomNotFound));
     join(&mut replica, "class", "pupil-1");
     act(&mut replica, LOCK).unwrap();
@@ -155,7 +156,7 @@ fn a_lock_outlasts_the_loss_of_a_node_and_ends_with_the_meeting() {
 
 #[test]
 fn a_waiting_room_is_there_before_its_meeting_and_for_the_next() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     act(&mut replica, WAITING_ROOM).unwrap();
     for pupil in ["pupil-2", "pupil-1", "pupil-3", "pupil-2"] {
         act(&mut replica, knock(pupil)).unwrap();
@@ -181,7 +182,7 @@ fn a_waiting_room_is_there_before_its_meeting_and_for_the_next() {
 
 #[test]
 fn a_full_waiting_room_frees_the_places_of_those_who_have_gone() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     act(&mut replica, WAITING_ROOM).unwrap();
     for number in 0..WAITING_MAX {
         act(&mut replica, knock(&format!("pupil-{number}"))).unwrap();
@@ -197,7 +198,7 @@ fn a_full_waiting_room_frees_the_places_of_those_who_have_gone() {
 
 #[test]
 fn a_removal_ends_an_admission_and_a_host_keeps_the_person_out() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     act(&mut replica, WAITING_ROOM).unwrap();
     for pupil in ["pupil-1", "pupil-2"] {
         act(&mut replica, decide(pupil, true)).unwrap();
@@ -216,7 +217,7 @@ fn a_removal_ends_an_admission_and_a_host_keeps_the_person_out() {
 
 #[test]
 fn a_breakout_room_shares_the_door_and_keeps_the_main_room_open() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let room = RoomName::from("class").breakout(7);
     let open = |title: &str| {
         Action::OpenBreakouts(vec![Breakout { room: room.clone(), title: title.into() }])
@@ -260,18 +261,18 @@ fn a_mute_takes_the_sound_and_never_adds_a_source() {
 
 #[test]
 fn deleting_a_room_deletes_its_breakout_rooms() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let rooms = open_breakouts(&mut replica);
     join(&mut replica, rooms[1].as_str(), "pupil-1");
 
     replica.room("class", RoomAction::Close).unwrap();
     assert_eq!(replica.machine.state().rooms.count(), 0);
-    assert_eq!(Machine::restore(&replica.rows).unwrap().state().rooms.count(), 0);
+    assert_eq!(Machine::restore(DOMAINS, &replica.rows).unwrap().state().rooms.count(), 0);
 }
 
 #[test]
 fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without_people() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let [red, blue] = open_breakouts(&mut replica);
     forward_teacher(&mut replica, &red);
     forward_teacher(&mut replica, &blue);
@@ -288,7 +289,7 @@ fn closing_breakout_rooms_ends_the_forwarding_into_them_and_closes_those_without
 
 #[test]
 fn a_breakout_room_outlasts_its_end_at_the_level_of_the_last_release() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let [red, _] = open_breakouts(&mut replica);
     forward_teacher(&mut replica, &red);
 
@@ -300,7 +301,7 @@ fn a_breakout_room_outlasts_its_end_at_the_level_of_the_last_release() {
 #[test]
 fn who_is_in_the_call_at_a_revocation_is_spared_until_the_main_room_closes() {
     for is_deleted in [true, false] {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         let [red, _] = open_breakouts(&mut replica);
         join(&mut replica, red.as_str(), HOST);
         revoke_hosts_links(&mut replica);
@@ -325,7 +326,7 @@ fn who_is_in_the_call_at_a_revocation_is_spared_until_the_main_room_closes() {
 
 #[test]
 fn a_move_overrules_one_removal_and_no_other_ending() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let remove = |replica: &mut Replica| {
         join(replica, "class", HOST);
         leave(replica, "class", HOST, LeaveReason::Removed);
@@ -343,7 +344,7 @@ fn a_move_overrules_one_removal_and_no_other_ending() {
 
 #[test]
 fn the_assignment_follows_every_move() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let [red, blue] = open_breakouts(&mut replica);
     let pupil = Identity::from("pupil-1");
     join(&mut replica, "class", "pupil-1");
@@ -367,7 +368,7 @@ fn the_assignment_follows_every_move() {
 
 #[test]
 fn a_guest_keeps_the_latest_permission_through_moves_between_meetings() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let allow = |replica: &mut Replica, room: &str, can_publish: bool| {
         let permission = Permission { can_publish, ..Permission::default() };
         let action = ParticipantAction::SetPermission { permission };

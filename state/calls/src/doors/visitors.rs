@@ -11,13 +11,13 @@ use proto::{
     time::LogTime,
 };
 use serde_json::json;
+use state_machine::{
+    State, Table, Transaction, ingress, key, outbox,
+    standing_table::{self, STANDINGS_OF_MEETING_MAX, Share},
+};
 
 use super::{
     Admission, Door, Doors, Verdict, Visitor, Waiting, announce_change, check_length, with_sound,
-};
-use crate::{
-    State, Table, Transaction, ingress, key, outbox,
-    standing_table::{self, STANDINGS_OF_MEETING_MAX, Share},
 };
 
 /// Most people in one waiting room.
@@ -88,36 +88,6 @@ pub fn waiting(rows: &dyn View, now: LogTime, door: &Door) -> Vec<Waiting> {
     waiting.retain(|waiting| waiting.until > now);
     waiting.sort_by_key(|waiting| waiting.since);
     waiting
-}
-
-impl Door {
-    /// Somebody who is connected to the main room or to a breakout room, with that room.
-    #[must_use]
-    pub fn participant<'a>(
-        &'a self,
-        state: &'a State,
-        identity: &Identity,
-    ) -> Option<(&'a RoomName, &'a Participant)> {
-        self.sessions(state, identity).next()
-    }
-
-    /// As [`Self::participant`], for every room: with two tabs or devices, one can be in several.
-    pub fn sessions<'a>(
-        &'a self,
-        state: &'a State,
-        identity: &Identity,
-    ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
-        self.appearances(state, identity).filter(|(_, who)| !who.kind.is_forwarded())
-    }
-
-    /// As [`Self::sessions`], and also where somebody is forwarded to.
-    pub fn appearances<'a>(
-        &'a self,
-        state: &'a State,
-        identity: &Identity,
-    ) -> impl Iterator<Item = (&'a RoomName, &'a Participant)> {
-        self.rooms().filter_map(move |room| Some((room, state.rooms.participant(room, identity)?)))
-    }
 }
 
 pub(super) fn knock(

@@ -14,8 +14,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-
-use crate::{Domain, Table, Transaction, key, rooms::announce};
+use state_machine::{Domain, Growth, Table, Transaction, key, rooms::announce};
 
 /// Most notes of one room.
 pub const NOTES_MAX: usize = 32;
@@ -73,6 +72,7 @@ pub struct Notes;
 
 impl Domain for Notes {
     const TAG: u8 = 7;
+    const TRACE_NAME: &'static str = "state::notes::Notes";
     type Command = Command;
     /// The note that was pinned or unpinned.
     type Output = Note;
@@ -102,6 +102,15 @@ impl Domain for Notes {
             for note in of_room(tx, &event.room) {
                 NOTES.remove(tx, &key(&[event.room.as_str(), &note.id]));
             }
+        }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self.action {
+            Action::Pin { .. } => true,
+            Action::Unpin => false,
         }
     }
 }

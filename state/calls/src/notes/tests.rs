@@ -3,9 +3,10 @@
 use alloc::{format, string::ToString as _};
 
 use proto::{error::ErrorCode, room::command::Action as RoomAction, time::LogTime};
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
 
 use super::{Action, Command, NOTES_MAX, Notes, TEXT_BYTES_MAX, of_room};
-use crate::tests::Replica;
 
 fn pin(room: &str, id: &str, text: &str) -> Command {
     let action = Action::Pin { text: text.into(), author: "host".into() };
@@ -14,7 +15,7 @@ fn pin(room: &str, id: &str, text: &str) -> Command {
 
 #[test]
 fn notes_end_with_their_own_room() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for room in ["hall", "hall 2"] {
         replica.open(room);
         replica.apply::<Notes>(&pin(room, "agenda", room)).unwrap();
@@ -28,7 +29,7 @@ fn notes_end_with_their_own_room() {
 
 #[test]
 fn a_repeated_pin_changes_nothing() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let first = replica.apply::<Notes>(&pin("hall", "agenda", "budget"));
     replica.at = LogTime(5);
@@ -37,7 +38,7 @@ fn a_repeated_pin_changes_nothing() {
 
 #[test]
 fn a_full_room_takes_changes_but_no_further_note() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let mut code =
         |id: &str, text: &str| replica.apply::<Notes>(&pin("hall", id, text)).err().map(|e| e.code);

@@ -12,14 +12,14 @@ use proto::{
     level::Level,
     room,
 };
-
-use super::{ByUser, User, check_user};
-use crate::{
+use state_machine::{
     Domain, Transaction,
     egress::{Egresses, KEPT_OF_MEETING_MAX},
     makers::{EGRESS_MAKERS, EGRESSES_TAG},
     snapshot,
 };
+
+use super::{ByUser, User, check_user};
 
 /// Most egresses that one user has started, ended ones included: a tenth of the cluster's table.
 pub const KEPT_EGRESSES_OF_USER_MAX: usize = 1_000;
@@ -30,6 +30,7 @@ pub struct ParticipantEgresses;
 
 impl Domain for ParticipantEgresses {
     const TAG: u8 = EGRESSES_TAG;
+    const TRACE_NAME: &'static str = "state::shares::egresses::ParticipantEgresses";
     type Command = ByUser<Command>;
     type Output = Option<Box<Egress>>;
     type Reject = NodeError;

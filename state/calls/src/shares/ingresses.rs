@@ -12,13 +12,13 @@ use proto::{
     level::Level,
     room,
 };
-
-use super::{ByUser, check_user};
-use crate::{
+use state_machine::{
     Domain, State, Transaction,
     ingress::Ingresses,
     makers::{INGRESS_MAKERS, INGRESSES_TAG},
 };
+
+use super::{ByUser, check_user};
 
 /// An amount of ingresses.
 #[derive(Clone, Copy, Debug)]
@@ -46,6 +46,7 @@ pub struct ParticipantIngresses;
 
 impl Domain for ParticipantIngresses {
     const TAG: u8 = INGRESSES_TAG;
+    const TRACE_NAME: &'static str = "state::shares::ingresses::ParticipantIngresses";
     type Command = ByUser<Command>;
     type Output = Option<Box<Ingress>>;
     type Reject = NodeError;

@@ -7,7 +7,7 @@
 //!
 //! Other domains, whose commands need no user, count by meeting themselves.
 //!
-//! Codemap: `egresses` and `ingresses` one domain each. `crate::makers` has their rows.
+//! Codemap: `egresses` and `ingresses` one domain each. `state_machine::makers` has their rows.
 
 mod egresses;
 mod ingresses;
@@ -19,6 +19,8 @@ use proto::{
     room::{Reject, model::NAME_BYTES_MAX},
 };
 use serde::{Deserialize, Serialize};
+use state_machine::Growth;
+pub use state_machine::makers::{MakerLineage, User};
 
 pub use self::{
     egresses::{KEPT_EGRESSES_OF_USER_MAX, ParticipantEgresses},
@@ -27,8 +29,6 @@ pub use self::{
         USER_INGRESSES_MAX, check_ingress_of_participant,
     },
 };
-use crate::Growth;
-pub use crate::makers::{MakerLineage, User};
 
 /// A command that a participant's token has asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

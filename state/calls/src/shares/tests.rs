@@ -17,15 +17,16 @@ use proto::{
     room::{command::Action as RoomAction, model::METADATA_BYTES_MAX},
     store::space,
 };
-
-use super::*;
-use crate::{
+use state_machine::{
     Domain,
-    doors::{self, Breakout, Doors},
     egress::{Egresses, KEPT_OF_MEETING_MAX},
     ingress::Ingresses,
-    tests::Replica,
+    testing::Replica,
 };
+use state_registry::DOMAINS;
+
+use super::*;
+use crate::doors::{self, Breakout, Doors};
 
 const QUOTA: Quota = Quota { egresses: 4, minutes: 0 };
 const NO_EGRESS: Result<(), ErrorCode> = Err(ErrorCode::TooManyMixes);
@@ -36,7 +37,7 @@ const RED: &str = "hall~breakout-0123456789abcdef";
 
 /// The rooms `yard` and `hall`, which has the breakout room [`RED`].
 fn school() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for room in ["yard", "hall", RED] {
         replica.open(room);
     }

@@ -20,13 +20,13 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-
-use super::ChatInvitations;
-use crate::{
+use state_machine::{
     Domain as _, Table, Transaction, key,
     rooms::Rooms,
     standing_table::{self, Share},
 };
+
+use super::ChatInvitations;
 
 /// A call has no hosts and no links, and its tokens last minutes.
 const STANDING_KEPT_FOR: Duration = Duration::from_secs(3_600);

@@ -7,7 +7,6 @@
 use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
-    format,
     string::ToString as _,
     vec,
     vec::Vec,
@@ -18,8 +17,8 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
     im::{
-        self, Actor, Content, ConversationId, DeviceId, Reject, Sequence, UserId,
-        command::MessageAction, message::RemovalReason,
+        self, Actor, ConversationId, DeviceId, Reject, Sequence, UserId, command::MessageAction,
+        message::RemovalReason,
     },
     room::{self, LeaveReason, event::EventKind},
     store::View,
@@ -27,14 +26,13 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
+pub use state_machine::call_message::{MESSAGE_KIND, Outcome, message_content};
+use state_machine::{Domain as _, Table, Tick, Transaction, chat::Chat, key};
 
 use super::{ChatInvitations, callers};
-use crate::{Domain as _, Table, Tick, Transaction, chat::Chat, key};
 
 /// What the names of calls' rooms begin with.
 pub const ROOM_PREFIX: &str = "call-";
-/// The kind of a call's message, whose content is custom.
-pub const MESSAGE_KIND: &str = "stoa.call";
 /// In a larger group a call rings for nobody, and its message is pushed instead.
 pub const RINGING_MEMBERS_MAX: u32 = 32;
 /// How long a call rings. Afterwards its room is looked at this often.
@@ -74,17 +72,6 @@ pub struct Call {
     pub check_at: LogTime,
     /// How it ended. Such a call is no longer stored.
     pub outcome: Option<Outcome>,
-}
-
-/// How a call ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Outcome {
-    /// Nobody came.
-    Missed,
-    /// The other user of a private conversation declined it.
-    Declined,
-    /// It took place.
-    Ended,
 }
 
 /// A change of a conversation's call.
@@ -150,22 +137,6 @@ pub fn ringing_for(rows: &dyn View, user: &UserId) -> Vec<Call> {
     let conversations = RINGING.list(rows, &key(&[user.as_str()]), LISTED_MAX);
     let calls = conversations.iter().filter_map(|conversation| of_conversation(rows, conversation));
     calls.filter(|call| check_member(rows, &call.conversation, user).is_ok()).collect()
-}
-
-/// The content of a call's message. `end` is its outcome, and how long it was talked.
-#[must_use]
-pub fn message_content(is_video: bool, end: Option<(Outcome, Duration)>) -> Content {
-    let (outcome, summary) = match end {
-        None => ("", if is_video { "Video call" } else { "Call" }),
-        Some((Outcome::Missed, _)) => ("missed", "Missed call"),
-        Some((Outcome::Declined, _)) => ("declined", "Declined call"),
-        Some((Outcome::Ended, _)) => ("ended", "Call ended"),
-    };
-    let ending = end.map(|(_, duration)| {
-        format!(r#","outcome":"{outcome}","durationMs":{}"#, duration.as_millis())
-    });
-    let data = format!(r#"{{"video":{is_video}{}}}"#, ending.as_deref().unwrap_or(""));
-    Content::Custom { kind: MESSAGE_KIND.into(), data: data.into_bytes(), summary: summary.into() }
 }
 
 pub(super) fn apply(tx: &mut Transaction<'_>, command: Command) -> Result<Call, NodeError> {

@@ -18,9 +18,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
+use state_machine::{Table, Transaction, chat::ChatChange, key};
 
 use super::ChatInvitations;
-use crate::{Table, Transaction, chat::ChatChange, key};
 
 /// How long a link admits.
 pub const VALID_FOR: Duration = Duration::from_hours(24 * 30);

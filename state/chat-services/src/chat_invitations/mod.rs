@@ -16,9 +16,8 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::KeyedRequest;
-
-use crate::{
-    Domain, Tick, Transaction,
+use state_machine::{
+    Domain, Growth, Tick, Transaction,
     chat::{ChatChange, apply_once},
 };
 
@@ -47,6 +46,7 @@ pub struct ChatInvitations;
 
 impl Domain for ChatInvitations {
     const TAG: u8 = 33;
+    const TRACE_NAME: &'static str = "state::chat_invitations::ChatInvitations";
     type Command = Command;
     /// The call after the command, if it is about one.
     type Output = Option<calls::Call>;
@@ -86,6 +86,16 @@ impl Domain for ChatInvitations {
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         calls::due(tick).map(Command::Call).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Link(link) => link.code.is_some(),
+            Self::Call(_) | Self::CallByLogin { .. } => false,
+            Self::Once(_, command) => command.adds_data(),
+        }
     }
 }
 

@@ -11,13 +11,14 @@ use proto::{
     },
 };
 use state_chat::ChatRows;
+use state_machine::{chat::Chat, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     ChatInvitations, Command,
     calls::{self, Action, Call, Outcome, RINGS_FOR},
     links,
 };
-use crate::{chat::Chat, tests::Replica};
 
 pub(crate) const PRIVATE: &str = "c:pupil:teacher";
 pub(crate) const CLASS: &str = "g:class";
@@ -37,7 +38,7 @@ fn in_class(replica: &mut Replica, action: GroupAction) {
 
 /// A teacher's group with a pupil and a parent, and a stranger.
 pub(crate) fn school() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for name in ["teacher", "pupil", "parent", "stranger"] {
         let action = AccountAction::Create {
             key: ClientKey([0; 16]),

@@ -18,14 +18,14 @@ use proto::{
     time::LogTime,
 };
 use serde_json::json;
-
-pub use self::model::{Command, Envelope, EnvelopeId, Output, Share, Terms};
-use crate::{
-    Domain, Table, Tick, Transaction,
-    audience::{Person, Restrictions, Words, check_id, check_range},
+use state_machine::{
+    Domain, Growth, Table, Tick, Transaction,
     callbacks::{self, Kind},
     key,
 };
+
+pub use self::model::{Command, Envelope, EnvelopeId, Output, Share, Terms};
+use crate::audience::{Person, Restrictions, Words, check_id, check_range};
 
 /// Most open envelopes of a live chat.
 pub const OPEN_MAX: usize = 20;
@@ -56,6 +56,7 @@ pub struct Envelopes;
 
 impl Domain for Envelopes {
     const TAG: u8 = 51;
+    const TRACE_NAME: &'static str = "state::envelopes::Envelopes";
     type Command = Command;
     type Output = Output;
     type Reject = NodeError;
@@ -95,6 +96,15 @@ impl Domain for Envelopes {
                 ENVELOPES.put(tx, key, &Envelope { words: Words::default(), ..envelope });
             }
         })
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create(..) => true,
+            Self::Claim { .. } | Self::Close(_) | Self::Expire => false,
+        }
     }
 }
 

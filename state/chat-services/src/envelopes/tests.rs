@@ -8,16 +8,14 @@ use proto::{
     error::ErrorCode,
     store::{Direction, ScanControl, View as _, space},
 };
+use state_machine::{Domain as _, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     AMOUNT_MAX, Command, EXPIRED_MAX, Envelope, EnvelopeId, Envelopes, KEPT_FOR, OPEN_MAX, Output,
     Share, Terms, existing, open_in,
 };
-use crate::{
-    Domain as _,
-    audience::{Person, Words},
-    tests::Replica,
-};
+use crate::audience::{Person, Words};
 
 const MINUTE: Duration = Duration::from_mins(1);
 
@@ -56,7 +54,7 @@ proptest! {
     ) {
         let shares = u32::try_from(lucks.len()).unwrap();
         let amount = u64::from(shares) + surplus;
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         create(&mut replica, "red", Terms { is_equal, ..terms(amount, shares) }).unwrap();
 
         let claims = lucks.iter().enumerate().map(|(guest, luck)| claim(&mut replica, guest, *luck));
@@ -71,7 +69,7 @@ proptest! {
 
 #[test]
 fn an_envelope_expires_with_its_rest_and_a_repeated_claim_still_gets_its_share() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     create(&mut replica, "red", terms(100, 3)).unwrap();
     let share = claim(&mut replica, 1, 9).unwrap();
     assert_eq!(claim(&mut replica, 1, 30).as_ref(), Ok(&share));
@@ -86,7 +84,7 @@ fn an_envelope_expires_with_its_rest_and_a_repeated_claim_still_gets_its_share()
 
 #[test]
 fn a_repeated_creation_does_not_fill_it_again_and_other_terms_are_refused() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     create(&mut replica, "red", terms(100, 1)).unwrap();
     claim(&mut replica, 1, 0).unwrap();
 
@@ -97,7 +95,7 @@ fn a_repeated_creation_does_not_fill_it_again_and_other_terms_are_refused() {
 
 #[test]
 fn terms_that_cannot_be_kept_and_too_many_open_envelopes_are_refused() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let timeless = Terms { lasts: Duration::ZERO, ..terms(5, 1) };
     for wrong in [terms(2, 3), terms(5, 0), terms(u64::MAX, 2), timeless] {
         assert_eq!(create(&mut replica, "red", wrong), Err(ErrorCode::MalformedRequest));
@@ -113,7 +111,7 @@ fn terms_that_cannot_be_kept_and_too_many_open_envelopes_are_refused() {
 
 #[test]
 fn an_old_envelope_leaves_no_row() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     create(&mut replica, "red", terms(10_000, 1_000)).unwrap();
     for guest in 0..=EXPIRED_MAX {
         claim(&mut replica, guest, 0).unwrap();

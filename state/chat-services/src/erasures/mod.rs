@@ -5,14 +5,12 @@
 //! then has every domain erase the people ([`Domain::erase`]). They are `erased` then, and `purged`
 //! once every member has reported a later compaction of its files.
 //!
-//! `personal_data.txt` says of every table what it holds of a person.
+//! `state/registry/personal_data.txt` says of every table what it holds of a person.
 //!
 //! Codemap: `model` rows and commands; `rows` tables and queries; `removals` requests and their
 //! ends; `round` the job's steps; `purges` the nodes' reports; `restore` erasing again.
 
 mod model;
-#[cfg(test)]
-mod personal_data;
 mod purges;
 mod removals;
 mod restore;
@@ -22,23 +20,27 @@ mod rows;
 mod tests;
 
 use proto::{error::NodeError, level::Level};
+use state_machine::{Domain, Growth, Transaction, chat::apply_once, erasure_table};
+pub use state_machine::{
+    erasure_table::{Erasure, of_user, purge_owed_since},
+    table::VISITED_ROWS_MAX as ROWS_MAX,
+};
 
 pub use self::{
-    model::{Command, Cursor, Erasure, Output, Removal, RemoveMessages},
-    purges::{can_settle, is_purge_pending, last_erased, nodes_awaited, purge_owed_since},
+    model::{Command, Cursor, Output, Removal, RemoveMessages},
+    purges::{can_settle, is_purge_pending, last_erased, nodes_awaited},
     removals::GROUP_REMOVALS_MAX,
     restore::erase_again,
     round::Round,
-    rows::{of_user, page, removals, row_prefix},
+    rows::{page, removals, row_prefix},
 };
-pub use crate::table::VISITED_ROWS_MAX as ROWS_MAX;
-use crate::{Domain, Transaction, chat::apply_once};
 
 /// The domain of erasures and removals.
 pub struct Erasures;
 
 impl Domain for Erasures {
-    const TAG: u8 = 45;
+    const TAG: u8 = erasure_table::TAG;
+    const TRACE_NAME: &'static str = "state::erasures::Erasures";
     type Command = Command;
     type Output = Output;
     type Reject = NodeError;
@@ -70,5 +72,12 @@ impl Domain for Erasures {
             }
         }
         Ok(Output::Done)
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        // It only deletes.
+        false
     }
 }

@@ -9,36 +9,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::{KeyedRequest, Trace};
+use state_machine::jobs::JobKind;
 
-use super::Round;
-use crate::jobs::JobKind;
-
-/// The erasure of a person. The row stays for good, since a restore needs it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Erasure {
-    /// Their id.
-    pub user: UserId,
-    /// When it was asked for.
-    pub requested_at: LogTime,
-    /// Since when no row has their data.
-    pub erased_at: Option<LogTime>,
-    /// Since when no member's files have it.
-    pub purged_at: Option<LogTime>,
-    /// Its place among those that are erased, from 1.
-    pub(super) number: Option<u64>,
-}
-
-impl Erasure {
-    /// Its state, as the API names it.
-    #[must_use]
-    pub const fn state_name(&self) -> &'static str {
-        match (self.erased_at, self.purged_at) {
-            (None, _) => "erasing",
-            (Some(_), None) => "erased",
-            (Some(_), Some(_)) => "purged",
-        }
-    }
-}
+use super::{Erasure, Round};
 
 /// A user whose messages are being removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

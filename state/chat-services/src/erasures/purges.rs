@@ -4,33 +4,18 @@
 
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 
-use proto::{id::NodeId, im::UserId, store::View, time::LogTime};
-use serde::{Deserialize, Serialize};
+use proto::{id::NodeId, im::UserId, store::View};
 use serde_json::json;
-
-use super::{
-    Erasure, Erasures, ROWS_MAX,
-    rows::{self, ERASURES},
-};
-use crate::{
+use state_machine::{
     Table, Transaction,
     callbacks::{self, Kind},
+    erasure_table::{ERASURES, PURGES, UNPURGED, Unpurged, of_user, purged_by},
 };
+
+use super::{Erasure, Erasures, ROWS_MAX};
 
 /// The number of the last erasure that has ended, under the empty key.
 const LAST_ERASED: Table<u64> = Table::of::<Erasures>(2);
-/// By number.
-const UNPURGED: Table<Unpurged> = Table::of::<Erasures>(3);
-/// By node: the number of the last erasure that its files are rid of.
-const PURGES: Table<u64> = Table::of::<Erasures>(4);
-
-/// An erasure that is `erased`.
-#[derive(Serialize, Deserialize)]
-struct Unpurged {
-    number: u64,
-    user: UserId,
-    erased_at: LogTime,
-}
 
 /// What a compaction that begins now reports in [`Command::Purged`](super::Command::Purged).
 #[must_use]
@@ -42,13 +27,6 @@ pub fn last_erased(rows: &dyn View) -> u64 {
 #[must_use]
 pub fn is_purge_pending(rows: &dyn View) -> bool {
     !UNPURGED.list(rows, &[], 1).is_empty()
-}
-
-/// When the oldest erasure ended that waits for a node.
-#[must_use]
-pub fn purge_owed_since(rows: &dyn View, node: NodeId) -> Option<LogTime> {
-    let first = purged_by(rows, node).saturating_add(1);
-    UNPURGED.page(rows, &[], &first.to_be_bytes(), 1).pop().map(|oldest| oldest.erased_at)
 }
 
 /// Those of the `members` for which an erasure waits.
@@ -70,7 +48,7 @@ pub fn can_settle(rows: &dyn View, members: &BTreeSet<NodeId>) -> bool {
 }
 
 pub(super) fn on_erased(tx: &mut Transaction<'_>, user: &UserId) {
-    let Some(erasure) = rows::of_user(tx, user) else { return };
+    let Some(erasure) = of_user(tx, user) else { return };
     let number = last_erased(tx) + 1;
     let erased_at = tx.at;
 
@@ -96,15 +74,11 @@ pub(super) fn settle(tx: &mut Transaction<'_>, members: &BTreeSet<NodeId>) {
 
     for Unpurged { number, user, .. } in oldest.into_iter().filter(|one| one.number <= up_to) {
         UNPURGED.remove(tx, &number.to_be_bytes());
-        let Some(erasure) = rows::of_user(tx, &user) else { continue };
+        let Some(erasure) = of_user(tx, &user) else { continue };
         let erasure = Erasure { purged_at: Some(tx.at), ..erasure };
         ERASURES.put(tx, user.as_str().as_bytes(), &erasure);
         callbacks::report(tx, Kind::AccountPurged, Some(&user), || json!({}));
     }
-}
-
-fn purged_by(rows: &dyn View, node: NodeId) -> u64 {
-    PURGES.get(rows, &node.0.to_be_bytes()).unwrap_or(0)
 }
 
 fn purged_by_all(rows: &dyn View, members: &BTreeSet<NodeId>) -> u64 {

@@ -17,18 +17,19 @@ use proto::{
 };
 use serde_json::json;
 use state_chat::{ChatRows, Trace};
+use state_machine::{
+    Domain as _, Transaction,
+    callbacks::{self, Kind},
+    chat::{self, Chat},
+    erasure_table::{ERASURES, of_user},
+    jobs::{self, JobKind as _, Jobs, Policy},
+};
 
 use super::{
     Cursor, Erasure, Removal, RemoveMessages, purges,
-    rows::{self, ERASURES, REMOVALS, removal_key},
+    rows::{self, REMOVALS, removal_key},
 };
-use crate::{
-    DOMAINS, Domain as _, Transaction,
-    callbacks::{self, Kind},
-    chat::{self, Chat},
-    jobs::{self, JobKind as _, Jobs, Policy},
-    sms,
-};
+use crate::sms;
 
 /// Most removals that wait in one group. Those for everywhere are as many as there are accounts.
 pub const GROUP_REMOVALS_MAX: usize = 1_000;
@@ -51,7 +52,7 @@ pub(super) fn erase(
             sms::phones::erase_messages(tx, &phone);
         }
     }
-    if let Some(erasure) = rows::of_user(tx, user) {
+    if let Some(erasure) = of_user(tx, user) {
         return Ok(erasure);
     }
 
@@ -179,7 +180,7 @@ fn erase_in_domains(
     let (tag, mut from) = cursor.map(|cursor| (cursor.tag, cursor.from)).unzip();
     let is_done = |other: u8| tag.is_some_and(|tag| other != tag);
 
-    for domain in DOMAINS.iter().rev().skip_while(|domain| is_done(domain.tag)) {
+    for domain in tx.domains.iter().rev().skip_while(|domain| is_done(domain.tag)) {
         if let Some(from) = (domain.erase)(tx, people, &from.take().unwrap_or_default()) {
             return Some(Cursor { tag: domain.tag, from });
         }

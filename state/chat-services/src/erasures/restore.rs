@@ -10,9 +10,9 @@ use proto::{
     time::LogTime,
 };
 use state_chat::ChatRows;
+use state_machine::{Domain as _, Registry, State, Transaction};
 
 use super::{Command, Erasures, Round};
-use crate::{Domain as _, State, Transaction};
 
 /// Adds to `batch` the changes that erase `people` in the rows of a backup, whose log time is `at`.
 /// An id that the backup does not know yet is kept from being given out.
@@ -23,6 +23,7 @@ use crate::{Domain as _, State, Transaction};
 /// # Errors
 /// The rows are damaged.
 pub fn erase_again(
+    domains: Registry,
     rows: &dyn View,
     at: LogTime,
     people: &[UserId],
@@ -33,7 +34,7 @@ pub fn erase_again(
     }
     let damaged = |_| NodeError::new(ErrorCode::Internal, "the rows of rooms cannot be read");
     let mut state = Arc::new(State::read(rows).map_err(damaged)?);
-    let mut tx = Transaction::new(rows, at, Level::RELEASE_0_4, &mut state, &mut batch);
+    let mut tx = Transaction::new(domains, rows, at, Level::RELEASE_0_4, &mut state, &mut batch);
 
     for user in people {
         if ChatRows(&tx).account(user).is_none() {

@@ -6,21 +6,13 @@ use proto::{
     im::{GroupId, UserId},
     store::View,
 };
+use state_machine::{Table, erasure_table::ERASURES};
 
 use super::{Erasure, Erasures, Removal};
-use crate::Table;
 
-/// By user.
-pub(super) const ERASURES: Table<Erasure> = Table::of::<Erasures>(0);
 /// By [`removal_key`].
 pub(super) const REMOVALS: Table<Removal> = Table::of::<Erasures>(1);
-// The tables 2 to 4 are those of `purges`.
-
-/// The erasure of a person, in whatever state.
-#[must_use]
-pub fn of_user(rows: &dyn View, user: &UserId) -> Option<Erasure> {
-    ERASURES.get(rows, user.as_str().as_bytes())
-}
+// Table 2 is that of `purges`, and the others are in `erasure_table`.
 
 /// At most `limit` erasures, by user.
 #[must_use]

@@ -17,18 +17,21 @@ use proto::{
     store::Batch,
 };
 use state_chat::ChatRows;
-
-use super::*;
-use crate::{
+use state_machine::{
     Machine,
-    audience::{Person, Words},
     callbacks::{self, Callbacks, Kind, Terms},
     chat::Chat,
     encode,
+    outbox::{self, Outbox, ReceiverId},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
+
+use super::*;
+use crate::{
+    audience::{Person, Words},
     envelopes::{self, EnvelopeId, Envelopes},
     gifts::{self, Gift, Gifts},
-    outbox::{self, Outbox, ReceiverId},
-    tests::Replica,
 };
 
 const MARK: &str = "qwjzvxk";
@@ -62,7 +65,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let mut world = Self { replica: Replica::default(), sent: 0 };
+        let mut world = Self { replica: Replica::new(DOMAINS), sent: 0 };
         let kinds = Kind::ALL.iter().copied().collect();
         let keep_for = Duration::from_hours(24);
         let terms =
@@ -466,9 +469,10 @@ fn a_restore_erases_again_and_keeps_an_id_that_the_backup_does_not_know() {
     let mut world = world_with_traces();
     let people = [user("yan"), user("zoe")];
     let batch =
-        erase_again(&world.replica.rows, world.replica.at, &people, Default::default()).unwrap();
+        erase_again(DOMAINS, &world.replica.rows, world.replica.at, &people, Default::default())
+            .unwrap();
     world.replica.rows.write(batch);
-    world.replica.machine = Machine::restore(&world.replica.rows).unwrap();
+    world.replica.machine = Machine::restore(DOMAINS, &world.replica.rows).unwrap();
 
     assert_eq!(world.tables_with(MARK), BTreeSet::new());
     assert_eq!([world.state_of("yan"), world.state_of("zoe")], ["erased", "erased"]);

@@ -27,9 +27,8 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-
-use crate::{
-    Domain, State, Table, Tick, Transaction,
+use state_machine::{
+    Domain, Growth, State, Table, Tick, Transaction,
     chat::ChatChange,
     files::{self, File, FileId, Stored, archives},
     jobs::{self, Job, JobId, JobKind, Jobs, Policy},
@@ -136,6 +135,7 @@ pub struct Exports;
 
 impl Domain for Exports {
     const TAG: u8 = 47;
+    const TRACE_NAME: &'static str = "state::exports::Exports";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -181,6 +181,15 @@ impl Domain for Exports {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let has_expired = EXPIRIES.list(tick.rows, &[], 1).iter().any(|(at, _)| *at <= tick.now);
         if has_expired { vec![Command::Expire] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Request(_) => true,
+            Self::Begin { .. } | Self::Finish { .. } | Self::Expire => false,
+        }
     }
 }
 

@@ -3,14 +3,15 @@
 use proto::im::{
     self, Action, Actor, ClientKey, Credential, account::ContactRules, command::AccountAction,
 };
-
-use super::*;
-use crate::{
+use state_machine::{
     chat::Chat,
     files::{self, Media, Tombstone},
     jobs::{Leased as _, Report},
-    tests::Replica,
+    testing::Replica,
 };
+use state_registry::DOMAINS;
+
+use super::*;
 
 const FIRST: FileId = FileId([1; 16]);
 const SECOND: FileId = FileId([2; 16]);
@@ -28,7 +29,7 @@ struct World {
 
 impl World {
     fn requested(requester: Requester) -> Self {
-        let mut world = Self { replica: Replica::default(), id: of_ada(requester) };
+        let mut world = Self { replica: Replica::new(DOMAINS), id: of_ada(requester) };
         assert_eq!(world.request(), Err(ErrorCode::AccountNotFound));
 
         world.change_account(AccountAction::Create {

@@ -27,13 +27,10 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Tick, Transaction, key};
 
 pub use self::ranking::{Ranking, Sum, Tally};
-use crate::{
-    Domain, Table, Tick, Transaction,
-    audience::{Person, Words, check_id, check_range},
-    key,
-};
+use crate::audience::{Person, Words, check_id, check_range};
 
 /// Most gifts of one command.
 pub const GIFTS_MAX: u64 = 100;
@@ -116,6 +113,7 @@ pub struct Gifts;
 
 impl Domain for Gifts {
     const TAG: u8 = 50;
+    const TRACE_NAME: &'static str = "state::gifts::Gifts";
     type Command = Command;
     /// The sum of the live chat after [`Command::Add`].
     type Output = Sum;
@@ -142,6 +140,15 @@ impl Domain for Gifts {
 
     fn erase(tx: &mut Transaction<'_>, people: &BTreeSet<UserId>, from: &[u8]) -> Option<Vec<u8>> {
         ranking::erase_names(tx, people, from)
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Add(..) => true,
+            Self::Reset(_) | Self::Expire => false,
+        }
     }
 }
 

@@ -8,9 +8,10 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{Gift, Gifts};
-use crate::{Table, Transaction, audience::Person};
+use crate::audience::Person;
 
 /// By live chat.
 const RANKINGS: Table<Ranking> = Table::of::<Gifts>(2);

@@ -7,13 +7,12 @@ use proto::{
     im::{LiveChatId, limit::KEYS_KEPT},
     store::{Direction, ScanControl, View as _, space},
 };
+use state_machine::{Domain as _, testing::Replica};
 
 use super::{Command, EXPIRED_MAX, Gift, Gifts, RANKING_KEPT_FOR, Ranking, Sum};
 use crate::{
-    Domain as _,
     audience::{Person, Words},
     chat_invitations::tests::{school, user},
-    tests::Replica,
 };
 
 fn show() -> LiveChatId {

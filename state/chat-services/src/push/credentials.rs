@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::Push;
-use crate::{Table, Transaction};
 
 /// Under the empty key. It is not sealed, because subscriptions are bound to it and must outlive
 /// every secret that operators rotate.

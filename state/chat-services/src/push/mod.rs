@@ -23,6 +23,12 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+pub use state_machine::web_push::Subscription;
+use state_machine::{
+    Domain, Growth, State, Transaction,
+    chat::ChatChange,
+    jobs::{Job, JobId, JobKind},
+};
 
 pub use self::{
     credentials::{SealedToken, apns_token, seed},
@@ -34,14 +40,9 @@ pub use self::{
         settings,
     },
     targets::{
-        Address, ApnsAddress, Kind, Subscription, TARGETS_MAX, Target, TargetId,
-        has_working_target, live_target, target, target_count, targets, targets_among,
+        Address, ApnsAddress, Kind, TARGETS_MAX, Target, TargetId, has_working_target, live_target,
+        target, target_count, targets, targets_among,
     },
-};
-use crate::{
-    Domain, State, Transaction,
-    chat::ChatChange,
-    jobs::{Job, JobId, JobKind},
 };
 
 /// The job of sending the cluster's pushes. It exists from the first target on.
@@ -117,6 +118,7 @@ pub struct Push;
 
 impl Domain for Push {
     const TAG: u8 = 10;
+    const TRACE_NAME: &'static str = "state::push::Push";
     type Command = Command;
     /// When it was applied.
     type Output = LogTime;
@@ -156,6 +158,13 @@ impl Domain for Push {
                 }
             }
         }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        // A target comes with signing in.
+        false
     }
 }
 

@@ -11,9 +11,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use state_machine::{Table, Transaction, callbacks};
 
 use super::{Kind, Push, TargetId, key_after, targets};
-use crate::{Table, Transaction, callbacks};
 
 /// Most entries of each list of a [`Settlement`].
 pub const SETTLED_ROWS_MAX: usize = 500;

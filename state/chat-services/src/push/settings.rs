@@ -9,9 +9,9 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
+use state_machine::{Table, Transaction};
 
 use super::{Event, Push, id_key, key_after};
-use crate::{Table, Transaction};
 
 /// Most periods of a user's quiet hours.
 pub const PERIODS_MAX: usize = 7;

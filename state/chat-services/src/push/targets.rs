@@ -11,13 +11,14 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-
-use super::{Dispatch, Event, Push, id_key, progress, settings};
-use crate::{
+use state_machine::{
     Domain as _, Table, Transaction,
     jobs::{self, Jobs, Policy},
     key,
+    web_push::Subscription,
 };
+
+use super::{Dispatch, Event, Push, id_key, progress, settings};
 
 /// Most targets of a user, as many as logins. One more replaces the one registered first.
 pub const TARGETS_MAX: usize = SESSIONS_MAX;
@@ -86,19 +87,6 @@ pub enum Address {
         /// The token.
         token: String,
     },
-}
-
-/// A push subscription (RFC 8030, 4) with its keys (RFC 8291, 2).
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Subscription {
-    /// The URL of the push resource.
-    pub endpoint: String,
-    /// The receiver's public key.
-    pub p256dh: Vec<u8>,
-    /// The authentication secret.
-    pub auth: [u8; 16],
-    /// The URL of the page that a click opens, or empty.
-    pub page: String,
 }
 
 /// An app on an Apple device.

@@ -11,13 +11,14 @@ use proto::{
         command::{AccountAction, Keep, Login},
     },
 };
-
-use super::*;
-use crate::{
+use state_machine::{
     chat::Chat,
     jobs::{Jobs, Leased as _},
-    tests::Replica,
+    testing::Replica,
 };
+use state_registry::DOMAINS;
+
+use super::*;
 
 const BACKEND: Actor = Actor::Backend { user: None };
 
@@ -35,7 +36,7 @@ fn account(replica: &mut Replica, name: &str, action: AccountAction) {
 }
 
 fn with_accounts(names: &[&str]) -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for name in names {
         let (key, rules) = (ClientKey::default(), ContactRules::default());
         let (credential, profile) = (Credential::External, Box::default());
@@ -195,7 +196,7 @@ fn a_dead_target_is_removed_with_its_retry_unless_it_was_registered_again() {
 
 #[test]
 fn the_first_seed_stays() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for byte in [1, 2] {
         replica.apply::<Push>(&Command::Seed([byte; 32])).unwrap();
     }

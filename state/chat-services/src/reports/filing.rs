@@ -18,15 +18,15 @@ use proto::{
     store::View,
 };
 use serde_json::json;
+use state_machine::{
+    Transaction,
+    callbacks::{self, Kind},
+    files::evidence,
+};
 
 use super::{
     COMMENT_BYTES_MAX, Complaint, REPORTS_MAX, REPORTS_PER_SUBJECT_MAX, REPORTS_PER_USER_MAX,
     Reason, Report, ReportedMessage, Subject, UserComplaint, forms, rows,
-};
-use crate::{
-    Transaction,
-    callbacks::{self, Kind},
-    files::evidence,
 };
 
 pub(super) fn report_message(

@@ -7,9 +7,9 @@ use alloc::{string::ToString as _, vec::Vec};
 
 use proto::{im::message::Edit, store::View};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, key};
 
 use super::{ReportedMessage, Reports};
-use crate::{Table, Transaction, key};
 
 /// By message and number.
 const FORMS: Table<Edit> = Table::of::<Reports>(6);

@@ -23,19 +23,19 @@ use proto::{
 };
 use serde_json::json;
 use state_chat::ChatRows;
+use state_machine::{
+    Domain, Growth, Tick, Transaction,
+    callbacks::{self, Kind},
+    chat::{Chat, apply_once},
+    files::evidence,
+};
 
 pub use self::{
     forms::earlier_forms,
     model::{Command, Complaint, Reason, Report, ReportedMessage, Scope, Subject, UserComplaint},
     rows::{page, waiting},
 };
-use crate::{
-    Domain, Tick, Transaction,
-    callbacks::{self, Kind},
-    chat::{Chat, apply_once},
-    erasures::{self, Erasures},
-    files::evidence,
-};
+use crate::erasures::{self, Erasures};
 
 /// Most reports that wait.
 pub const REPORTS_MAX: u32 = 10_000;
@@ -58,6 +58,7 @@ pub struct Reports;
 
 impl Domain for Reports {
     const TAG: u8 = 34;
+    const TRACE_NAME: &'static str = "state::reports::Reports";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -116,6 +117,16 @@ impl Domain for Reports {
 
         let last = reports.last().filter(|_| reports.len() == EXPIRED_MAX)?;
         Some(last.id.to_be_bytes().to_vec())
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Report(_) | Self::ReportUser(_) => true,
+            Self::Review { .. } | Self::RemoveMessages { .. } | Self::Expire => false,
+            Self::Once(_, command) => command.adds_data(),
+        }
     }
 }
 

@@ -8,8 +8,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::KeyedRequest;
-
-use crate::files::FileId;
+use state_machine::files::FileId;
 
 /// A user's report of a message, or of another user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

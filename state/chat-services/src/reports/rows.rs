@@ -13,9 +13,9 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, key};
 
 use super::{Complaint, Report, ReportedMessage, Reports, Subject};
-use crate::{Table, Transaction, key};
 
 /// By id: the reports from below [`Level::RELEASE_0_4`].
 const PLAIN_REPORTS: Table<PlainReport> = Table::of::<Reports>(0);

@@ -13,16 +13,13 @@ use proto::{
     level::Level,
 };
 use state_chat::ChatRows;
+use state_machine::{chat::Chat, testing::Replica};
 
 use super::{
     Command, Complaint, KEPT_FOR, REPORTS_PER_USER_MAX, Reason, Reports, Scope, UserComplaint,
     earlier_forms, existing, page, waiting,
 };
-use crate::{
-    chat::Chat,
-    chat_invitations::tests::{CLASS, act, school, send, user},
-    tests::Replica,
-};
+use crate::chat_invitations::tests::{CLASS, act, school, send, user};
 
 fn say(replica: &mut Replica) -> Sequence {
     send(replica, CLASS, Content::Text { text: "Buy now".into() })

@@ -8,6 +8,7 @@ use alloc::{string::String, vec::Vec};
 use core::time::Duration;
 
 use proto::{backoff::Backoff, store::View};
+use state_machine::{State, Transaction};
 
 use super::{
     Answer, Attempt, AttemptId, Cause, Claim, Decision, Dispatch, Fallback, Kind, Message,
@@ -16,7 +17,6 @@ use super::{
     opt_outs, queue, receipts,
     rows::EXPIRE_MAX,
 };
-use crate::{State, Transaction};
 
 /// Most attempts that are kept with a message.
 const ATTEMPTS_MAX: usize = 12;

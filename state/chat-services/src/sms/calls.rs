@@ -8,6 +8,7 @@ use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{
     Cause, Digest, Event, Message, MessageId, NewMessage, Origin, Progress, Refusal, Sms, Status,
@@ -16,7 +17,6 @@ use super::{
     queue::{self, Planned},
     rows::{ExpiringTable, Number, Timer, table},
 };
-use crate::{Table, Transaction};
 
 /// No fallback starts in a code's last seconds: it would expire before it is heard and entered.
 const TIME_TO_LISTEN: Duration = Duration::from_secs(20);

@@ -5,13 +5,13 @@ use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Transaction, key};
 
 use super::{
     Country,
     counters::Day,
     rows::{ExpiringTable, Number},
 };
-use crate::{Transaction, key};
 
 /// The outcomes that a demotion is judged by, and the fewest that can cause one.
 const OUTCOMES_MAX: u32 = 100;

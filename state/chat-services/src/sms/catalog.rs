@@ -8,12 +8,12 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{
     Category, Kind, Message,
     rows::{Number, table},
 };
-use crate::{Table, Transaction};
 
 /// Most entries of one catalog.
 pub const ENTRIES_MAX: usize = 1_000;

@@ -15,6 +15,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain as _, Transaction, chat::Chat};
 
 use super::{
     Digest, MessageId, NewMessage, Origin, Output, Progress, Status, attempts,
@@ -25,7 +26,6 @@ use super::{
     queue::{self, Planned},
     rows::{ExpiringTable, Number},
 };
-use crate::{Domain as _, Transaction, chat::Chat};
 
 /// Wrong tries after which a code is void.
 pub const TRIES_MAX: u8 = 5;

@@ -5,12 +5,12 @@ use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::Transaction;
 
 use super::{
     Attempt, Category, Cause, Charge, Country, Message,
     rows::{ExpiringTable, Number},
 };
-use crate::Transaction;
 
 const DAY_MS: u64 = 86_400_000;
 /// Long enough to compare a month with the same one a year before.

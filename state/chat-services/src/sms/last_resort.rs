@@ -13,6 +13,7 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
+use state_machine::{Transaction, key};
 
 use super::{
     Dispatch, Event, NewMessage, Origin, Sms,
@@ -21,7 +22,7 @@ use super::{
     queue::{self, Planned},
     rows::{ExpiringTable, Number},
 };
-use crate::{Transaction, key, push};
+use crate::push;
 
 /// One SMS a day. A message older than that causes none.
 const DAILY: Window = Window { count: 1, span: Duration::from_hours(24) };

@@ -7,12 +7,12 @@ use core::{fmt, time::Duration};
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::Transaction;
 
 use super::{
     Digest, Refusal,
     rows::{ExpiringTable, Number},
 };
-use crate::Transaction;
 
 /// The highest count of a window, and so the most times in a row.
 pub const WINDOW_COUNT_MAX: u32 = 10_000;

@@ -6,13 +6,13 @@ use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
 use serde_json::{Value, json};
+use state_machine::{Table, Transaction, callbacks};
 
 use super::{
     AttemptId, Digest, Event, Message, MessageId, Origin, Progress, Sms, Status, calls, queue,
     receipts,
     rows::{self, Number, Timer, table},
 };
-use crate::{Table, Transaction, callbacks};
 
 /// How long a message is kept after it was due.
 pub const KEEP_FOR: Duration = Duration::from_hours(30 * 24);

@@ -39,6 +39,11 @@ use proto::{
     im::{self, AccountState},
     level::Level,
 };
+use state_machine::{
+    Domain, Growth, State, Tick, Transaction,
+    chat::ChatChange,
+    jobs::{self, Job, JobId, JobKind, Jobs, Policy},
+};
 
 pub use self::{
     category::{Category, Channel},
@@ -50,11 +55,6 @@ pub use self::{
         Attempt, AttemptId, Cause, Country, Digest, Fallback, Kind, Message, MessageId, Origin,
         Part, Progress, Recipient, Status,
     },
-};
-use crate::{
-    Domain, State, Tick, Transaction,
-    chat::ChatChange,
-    jobs::{self, Job, JobId, JobKind, Jobs, Policy},
 };
 
 /// The job of talking to the carriers, one for the cluster.
@@ -106,6 +106,7 @@ pub struct Sms;
 
 impl Domain for Sms {
     const TAG: u8 = 13;
+    const TRACE_NAME: &'static str = "state::sms::Sms";
     type Command = Command;
     type Output = Output;
     type Reject = NodeError;
@@ -172,6 +173,28 @@ impl Domain for Sms {
                 && (!attempts::orphans(tick.rows, tick.state, 1).is_empty()
                     || receipts::wait_in_vain(tick.rows));
         if is_due { vec![Command::Expire] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Send(_) | Self::SendWithCalls(..) => true,
+            Self::Edit { edit, .. } => matches!(edit, catalog::Edit::Put { .. }),
+            Self::LogIn(log_in) => log_in.sign_up.is_some(),
+            Self::Cancel(_)
+            | Self::Decide { .. }
+            | Self::Record(_)
+            | Self::SetLink { .. }
+            | Self::RequestCode(_)
+            | Self::RequestCodeWithCall(..)
+            | Self::Bind(_)
+            | Self::Unbind { .. }
+            | Self::OptOut { .. }
+            | Self::OptIn(_)
+            | Self::Remind(_)
+            | Self::Expire => false,
+        }
     }
 }
 

@@ -8,12 +8,12 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{
     Digest, Kind,
     rows::{self, Number, table},
 };
-use crate::{Table, Transaction};
 
 /// Most opt-outs.
 pub const OPT_OUTS_MAX: u32 = 5_000_000;

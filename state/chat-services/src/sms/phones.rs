@@ -9,6 +9,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{
     Digest, Dispatch, Origin,
@@ -16,7 +17,6 @@ use super::{
     messages,
     rows::{self, Number, table},
 };
-use crate::{Table, Transaction};
 
 /// Most messages that are erased with an account: more than its limits admit while they are kept.
 const ERASED_MAX: usize = 1_000;

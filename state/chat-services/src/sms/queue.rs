@@ -12,6 +12,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{
     Category, Cause, Country, Digest, Dispatch, Kind, Message, MessageId, NewMessage, Origin,
@@ -22,7 +23,6 @@ use super::{
     messages, opt_outs,
     rows::{self, ExpiringTable, Number, table},
 };
-use crate::{Table, Transaction};
 
 /// Most messages that are waiting or scheduled. Codes are not held to it: their limits bound them.
 pub const QUEUE_MAX: u32 = 200_000;

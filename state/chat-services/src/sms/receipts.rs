@@ -13,6 +13,7 @@ use alloc::{
 use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
+use state_machine::{Table, Transaction, key};
 
 use super::{
     Attempt, AttemptId, Delivery, Event, Message, Part, Progress, Receipt, Sms, attempts, calls,
@@ -20,7 +21,6 @@ use super::{
     messages::{self, CLAIMS},
     rows::{self, EXPIRE_MAX, Number, Timer, table},
 };
-use crate::{Table, Transaction, key};
 
 /// Most receipts that wait for the answer to a submission.
 const EARLY_MAX: u32 = 10_000;

@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use state_machine::{Table, Transaction};
 
 use super::{Digest, MessageId, Sms};
-use crate::{Table, Transaction};
 
 /// Most timers, claims or receipts that one `Expire` handles.
 pub(super) const EXPIRE_MAX: usize = 256;
@@ -94,7 +94,7 @@ impl Timer {
     }
 
     fn key(&self, at: LogTime) -> Vec<u8> {
-        [&at.0.to_be_bytes(), crate::table::encode(self).as_slice()].concat()
+        [&at.0.to_be_bytes(), state_machine::table::encode(self).as_slice()].concat()
     }
 }
 

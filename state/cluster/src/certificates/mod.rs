@@ -14,8 +14,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-
-use crate::{Domain, Table, Transaction, jobs::JobKind, key};
+use state_machine::{Domain, Growth, Table, Transaction, jobs::JobKind, key};
 
 /// Most certificates. One more displaces the one that expires first.
 pub const CERTIFICATES_MAX: usize = 256;
@@ -81,6 +80,7 @@ pub struct Certificates;
 
 impl Domain for Certificates {
     const TAG: u8 = 8;
+    const TRACE_NAME: &'static str = "state::certificates::Certificates";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -110,6 +110,12 @@ impl Domain for Certificates {
         CERTIFICATES.put(tx, &key, &certificate);
         tx.emit::<Self>(vec![()]);
         Ok(())
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -1,7 +1,9 @@
 //! Tests of replacement and limits.
 
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
+
 use super::*;
-use crate::tests::Replica;
 
 fn store(replica: &mut Replica, domain: &str, key: u8, replaces: Option<u8>, expires_at: u64) {
     let certificate = Certificate {
@@ -18,7 +20,7 @@ fn store(replica: &mut Replica, domain: &str, key: u8, replaces: Option<u8>, exp
 
 #[test]
 fn a_late_orderer_does_not_undo_a_renewal() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for (key, replaces, current) in [(1, None, 1), (2, Some(1), 2), (1, None, 2), (3, Some(1), 2)] {
         store(&mut replica, "a.test", key, replaces, 10);
         assert_eq!(all(&replica.rows)[0].key, KeyId([current; 32]));
@@ -27,7 +29,7 @@ fn a_late_orderer_does_not_undo_a_renewal() {
 
 #[test]
 fn expired_certificates_and_those_beyond_the_limit_are_forgotten() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for number in 1..=CERTIFICATES_MAX as u64 + 1 {
         store(&mut replica, &format!("{number}.test"), 1, None, number);
     }

@@ -14,8 +14,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-
-use crate::{Domain, Table, Transaction};
+use state_machine::{Domain, Growth, Table, Transaction};
 
 /// Most tokens. Spent ones stay until their room is needed, so that a refusal can say why.
 pub const TOKENS_MAX: usize = 256;
@@ -156,6 +155,7 @@ pub struct Joins;
 
 impl Domain for Joins {
     const TAG: u8 = 9;
+    const TRACE_NAME: &'static str = "state::joins::Joins";
     type Command = Command;
     /// The id of an admitted node.
     type Output = Option<NodeId>;
@@ -196,6 +196,12 @@ impl Domain for Joins {
             }
         }
         Ok(None)
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

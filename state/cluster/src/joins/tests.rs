@@ -3,11 +3,12 @@
 use alloc::string::{String, ToString as _};
 
 use proto::{id::NodeId, time::LogTime};
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
 
 use super::{
     ADMISSIONS_MAX, Claim, Command, Joins, Reject, TOKENS_MAX, Token, TokenDigest, admissions,
 };
-use crate::tests::Replica;
 
 fn create(replica: &mut Replica, id: usize) -> Result<TokenDigest, Reject> {
     let digest = TokenDigest { id: u32::try_from(id).unwrap().to_be_bytes(), hash: [7; 32] };
@@ -27,7 +28,7 @@ fn admit(
 
 #[test]
 fn a_token_admits_one_node_which_may_retry_until_it_has_joined() {
-    let replica = &mut Replica::default();
+    let replica = &mut Replica::new(DOMAINS);
     let token = create(replica, 1).ok();
     assert_eq!(admit(replica, token, 1, "a"), Ok(4));
     assert_eq!(admit(replica, token, 1, "a"), Ok(4));
@@ -40,7 +41,7 @@ fn a_token_admits_one_node_which_may_retry_until_it_has_joined() {
 
 #[test]
 fn a_wrong_expired_or_revoked_token_admits_nobody() {
-    let replica = &mut Replica::default();
+    let replica = &mut Replica::new(DOMAINS);
     let token = create(replica, 1).unwrap();
     let wrong = TokenDigest { hash: [8; 32], ..token };
     assert_eq!(admit(replica, Some(wrong), 1, "a"), Err(Reject::Unknown));
@@ -53,7 +54,7 @@ fn a_wrong_expired_or_revoked_token_admits_nobody() {
 
 #[test]
 fn a_new_disk_at_an_address_gets_a_new_id_and_supersedes_the_old() {
-    let replica = &mut Replica::default();
+    let replica = &mut Replica::new(DOMAINS);
     assert_eq!(admit(replica, None, 1, "a"), Ok(4));
     assert_eq!(admit(replica, None, 2, "a"), Ok(5));
     replica.apply::<Joins>(&Command::Finish(NodeId(4))).unwrap();
@@ -62,7 +63,7 @@ fn a_new_disk_at_an_address_gets_a_new_id_and_supersedes_the_old() {
 
 #[test]
 fn tokens_and_admissions_are_limited_and_spent_tokens_make_room() {
-    let replica = &mut Replica::default();
+    let replica = &mut Replica::new(DOMAINS);
     assert!((0..TOKENS_MAX).all(|id| create(replica, id).is_ok()));
     assert_eq!(create(replica, TOKENS_MAX), Err(Reject::TooManyTokens));
     replica.at = LogTime(100);

@@ -6,9 +6,9 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
+use state_machine::{Table, Transaction, key};
 
 use super::{Category, Library};
-use crate::{Table, Transaction, key};
 
 /// Most categories of one library.
 pub const CATEGORIES_MAX: usize = 2_000;

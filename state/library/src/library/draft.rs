@@ -12,12 +12,12 @@ use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
 };
+use state_machine::{Transaction, blobs};
 
 use super::{
     ASSETS_MAX, Action, Asset, CHANGES_MAX, Change, Event, FILES_MAX, Field, File, Library,
     NewAsset, NewFile, ReviewChange, Stage, categories, lost_files, record_event, rows,
 };
-use crate::{Transaction, blobs};
 
 /// The assets that a command names, as they would be after it.
 pub(super) struct Drafts(BTreeMap<String, Draft>);

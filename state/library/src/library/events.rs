@@ -5,9 +5,9 @@ use core::time::Duration;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, key, outbox};
 
 use super::{Event, Library, RecordedEvent};
-use crate::{Table, Transaction, key, outbox};
 
 /// Most events of one library; the oldest make room.
 pub const EVENTS_MAX: u64 = 10_000;

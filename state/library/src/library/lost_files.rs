@@ -11,9 +11,9 @@ use alloc::{
 
 use proto::store::View;
 use serde_json::{Value, json};
+use state_machine::{Transaction, losses};
 
 use super::{Action, Asset, Change, File, Stage, draft::Drafts, rows};
-use crate::{Transaction, losses};
 
 /// The `kind` of the fault.
 const FAULT_KIND: &str = "Lost";
@@ -57,7 +57,7 @@ impl OwnerSearch {
 }
 
 /// Brings the stages of some assets in line with the list of losses.
-pub(crate) fn review_losses(tx: &mut Transaction<'_>, assets: &[String]) {
+pub(super) fn review_losses(tx: &mut Transaction<'_>, assets: &[String]) {
     for asset in assets {
         let touch = vec![Change { asset: asset.clone(), action: Action::Touch }];
         // It fails only for an asset that has been deleted.

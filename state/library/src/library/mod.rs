@@ -25,11 +25,12 @@ use alloc::{vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::NodeError, level::Level};
+use state_machine::{Domain, Growth, Tick, Transaction, losses::Loss};
 
+pub(crate) use self::events::record_event;
 pub use self::{
     categories::{CATEGORIES_MAX, DEPTH_MAX, categories},
     events::{EVENTS_MAX, events, newest_event},
-    json::rfc3339,
     lost_files::OwnerSearch,
     model::{
         Action, Asset, Category, Change, Command, Details, Event, Field, File, NewAsset, NewFile,
@@ -37,11 +38,9 @@ pub use self::{
     },
     reviews::{Judgement, Review, ReviewChange, ReviewState, Verdict},
     rows::{asset, assets, file, files, journal, preparing, recordings, revision, usage},
-    statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, day_of, played_assets, plays},
+    statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
 };
 use self::{draft::Drafts, rows::Deadline};
-pub(crate) use self::{events::record_event, lost_files::review_losses};
-use crate::{Domain, Tick, Transaction};
 
 /// Most assets of a cluster.
 pub const ASSETS_MAX: u64 = 2_000_000;
@@ -59,6 +58,7 @@ pub struct Library;
 
 impl Domain for Library {
     const TAG: u8 = 15;
+    const TRACE_NAME: &'static str = "state::library::Library";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -91,12 +91,51 @@ impl Domain for Library {
         Ok(())
     }
 
+    fn follow_loss(tx: &mut Transaction<'_>, loss: &Loss) {
+        lost_files::review_losses(tx, &loss.assets);
+    }
+
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let has_expired = rows::next_deadline(tick.rows).is_some_and(|next| next.at <= tick.now);
         let is_due = has_expired
             || events::is_due(tick.rows, tick.now)
             || statistics::is_due(tick.rows, tick.now);
         if is_due { vec![Command::Expire] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Change(changes) => changes.iter().any(|change| change.action.adds_data()),
+            Self::PutCategory { .. } => true,
+            Self::DeleteCategory { .. }
+            | Self::Announce { .. }
+            | Self::Expire
+            | Self::CountPlays(_) => false,
+        }
+    }
+}
+
+impl Growth for Action {
+    fn adds_data(&self) -> bool {
+        use Field::{Category, Context, Cover, Description, Encryption, ExpiresAt, Name, Tags};
+        match self {
+            Self::Create(_) | Self::Set(Name(_) | Description(_) | Tags(_) | Context(_)) => true,
+            Self::Set(Category(_) | ExpiresAt(_) | Cover(_) | Encryption(_))
+            | Self::RequireVersion(_)
+            | Self::RequireStage(_)
+            | Self::EditFile { .. }
+            | Self::Touch
+            | Self::AddFile(_)
+            | Self::DescribeFile { .. }
+            | Self::RemoveFile(_)
+            | Self::Uploaded
+            | Self::Ready { .. }
+            | Self::Fail(_)
+            | Self::Delete
+            | Self::Review(_) => false,
+        }
     }
 }
 

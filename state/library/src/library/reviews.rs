@@ -8,8 +8,7 @@ use alloc::string::String;
 use proto::time::LogTime;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-
-use super::rfc3339;
+use state_machine::dates::rfc3339;
 
 /// What is to become of an asset. The order is that of severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -4,9 +4,9 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, key};
 
 use super::{Asset, FILES_MAX, File, Library, Review, Stage, Usage, categories};
-use crate::{Table, Transaction, key};
 
 /// Changes that the journal keeps. A reader that is further behind reads all assets again.
 const JOURNAL_MAX: u64 = 16_384;

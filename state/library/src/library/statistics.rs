@@ -7,9 +7,9 @@ use core::ops::AddAssign;
 
 use proto::{store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction, dates::day_of, key};
 
 use super::Library;
-use crate::{Table, Transaction, key};
 
 /// The days that are kept, today included: a year and the month to compare with.
 pub const DAYS_MAX: u32 = 400;
@@ -17,7 +17,6 @@ pub const DAYS_MAX: u32 = 400;
 const ASSET_DAYS_MAX: u64 = 2_000_000;
 /// Rows of one table that one command expires.
 const EXPIRE_MAX: usize = 1_024;
-const DAY_MS: u64 = 86_400_000;
 
 /// By day and library; `asset` is empty.
 const LIBRARY_DAYS: Table<DailyPlays> = Table::of::<Library>(12);
@@ -73,12 +72,6 @@ pub struct PlayReport {
 struct DailyPlays {
     day: u32,
     of: AssetPlays,
-}
-
-/// The days since 1970 in UTC.
-#[must_use]
-pub fn day_of(time: LogTime) -> u32 {
-    u32::try_from(time.0 / DAY_MS).unwrap_or(u32::MAX)
 }
 
 /// A day's sums of an asset, or without one of the library.

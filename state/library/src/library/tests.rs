@@ -4,16 +4,17 @@ use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, level::Level, time::LogTime};
+use state_machine::{
+    blobs::{self, Blobs, Place},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     Action, AssetPlays, Change, Command, DAYS_MAX, DEPTH_MAX, Details, EVENTS_MAX, Field,
     Judgement, Library, NewAsset, NewFile, PlayReport, Plays, ReviewChange, ReviewState, Stage,
-    UPLOAD_IDLE_MAX, Verdict, asset, categories, events, files, journal, json::rfc3339,
-    played_assets, plays, preparing, revision, usage,
-};
-use crate::{
-    blobs::{self, Blobs, Place},
-    tests::Replica,
+    UPLOAD_IDLE_MAX, Verdict, asset, categories, events, files, journal, played_assets, plays,
+    preparing, revision, usage,
 };
 
 const DAY: Duration = Duration::from_hours(24);
@@ -37,7 +38,7 @@ fn ready() -> Action {
 }
 
 fn with_blobs(ids: &[&str]) -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for id in ids.iter().copied().map(String::from) {
         let (sha256, place) = ([0; 32], Place::Bucket);
         let create =
@@ -140,7 +141,7 @@ fn assets_and_abandoned_uploads_expire_and_release_their_blobs() {
 
 #[test]
 fn categories_form_a_tree_of_limited_depth_and_go_only_when_empty() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     put_category(&mut replica, "0", None, None).unwrap();
     for depth in 1..=DEPTH_MAX {
         let put =
@@ -168,7 +169,7 @@ fn categories_form_a_tree_of_limited_depth_and_go_only_when_empty() {
 
 #[test]
 fn the_oldest_events_make_room_and_libraries_keep_theirs_apart() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let announce = |library: &str| {
         let [library, subject, event, field, json] =
             [library, "s", "e", "f", "1"].map(String::from);
@@ -184,7 +185,7 @@ fn the_oldest_events_make_room_and_libraries_keep_theirs_apart() {
 
 #[test]
 fn the_journal_names_what_changed_after_a_revision() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     change(&mut replica, "a", &[create(Details::default())]).unwrap();
     let seen = revision(&replica.rows);
     change(&mut replica, "b", &[create(Details::default())]).unwrap();
@@ -207,7 +208,7 @@ fn report(replica: &mut Replica, reporter: &str, id: u64, assets: &[(&str, &str)
 
 #[test]
 fn plays_are_summed_by_day_and_library_and_a_repeated_report_counts_once() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     report(&mut replica, "1", 7, &[("", "a"), ("", "b"), ("shop", "c")]);
     report(&mut replica, "2", 7, &[("", "a")]);
     report(&mut replica, "1", 7, &[("", "a"), ("", "b"), ("shop", "c")]);
@@ -222,7 +223,7 @@ fn plays_are_summed_by_day_and_library_and_a_repeated_report_counts_once() {
 
 #[test]
 fn the_statistics_of_old_days_expire() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     report(&mut replica, "1", 1, &[("", "a")]);
     replica.at = replica.at + DAY * (DAYS_MAX - 1);
     report(&mut replica, "1", 2, &[("", "a")]);
@@ -231,12 +232,6 @@ fn the_statistics_of_old_days_expire() {
     assert_eq!([replica.tick(&[1]), replica.tick(&[1])], [1, 0]);
     let counts = |day| [None, Some("a")].map(|asset| plays(&replica.rows, day, "", asset).count);
     assert_eq!([counts(0), counts(DAYS_MAX - 1)], [[0, 0], [1, 1]]);
-}
-
-#[test]
-fn times_are_written_in_utc() {
-    let times = [0, 951_825_599_990, 1_801_353_600_000].map(|ms| rfc3339(LogTime(ms)));
-    assert_eq!(times, ["1970-01-01T00:00:00Z", "2000-02-29T11:59:59.99Z", "2027-01-31T00:00:00Z"]);
 }
 
 fn judgement(verdict: Verdict) -> Judgement {
@@ -258,7 +253,7 @@ fn review_after(replica: &mut Replica, id: &str, actions: &[Action]) -> Option<R
 
 #[test]
 fn a_decision_outranks_every_run_until_it_is_withdrawn() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for (action, state) in [
         (create(Details::default()), None),
         (classify(Verdict::Pass, false), None),
@@ -285,7 +280,7 @@ fn a_decision_outranks_every_run_until_it_is_withdrawn() {
 
 #[test]
 fn a_held_asset_waits_for_a_pass_of_its_whole_video() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let creation = [create(Details::default()), Action::Review(ReviewChange::Hold)];
     for (actions, state) in [
         (&creation[..], ReviewState::Held),
@@ -302,7 +297,7 @@ fn a_held_asset_waits_for_a_pass_of_its_whole_video() {
 
 #[test]
 fn an_edit_of_a_blocked_asset_is_held_and_keeps_the_block_of_a_person() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let new = || create(Details::default());
     change(&mut replica, "machine", &[new(), classify(Verdict::Block, true)]).unwrap();
     change(&mut replica, "person", &[new(), decide(Some(Verdict::Block))]).unwrap();
@@ -330,7 +325,10 @@ fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
 
     let mut held = super::Asset::default();
     held.review.hold();
-    assert_eq!(crate::table::encode(&held), crate::table::encode(&super::Asset::default()));
+    assert_eq!(
+        state_machine::table::encode(&held),
+        state_machine::table::encode(&super::Asset::default())
+    );
 }
 
 #[test]

@@ -6,14 +6,14 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
+use state_machine::{
+    Domain as _, Table, Transaction,
+    jobs::{self, JobKind, Jobs, Policy},
+};
 
 use super::{
     Callback, Document, Event, QueuedCallback, Tasks,
     counts::{Counter, next_sequence},
-};
-use crate::{
-    Domain as _, Table, Transaction,
-    jobs::{self, JobKind, Jobs, Policy},
 };
 
 /// The callbacks of one API key that are not delivered yet.

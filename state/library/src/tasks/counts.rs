@@ -1,9 +1,9 @@
 //! Named counters.
 
 use proto::store::View;
+use state_machine::{Table, Transaction, key};
 
 use super::Tasks;
-use crate::{Table, Transaction, key};
 
 /// By name and API key. A counter of zero has no row.
 const COUNTS: Table<u64> = Table::of::<Tasks>(0);

@@ -6,9 +6,9 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
+use state_machine::{Table, Transaction, key};
 
 use super::{Definition, Tasks, counts::Counter, watches};
-use crate::{Table, Transaction, key};
 
 /// The definitions of one kind in a library.
 pub const DEFINITIONS_OF_KIND_MAX: usize = 256;

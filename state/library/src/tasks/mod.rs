@@ -19,6 +19,7 @@ mod watches;
 use alloc::{vec, vec::Vec};
 
 use proto::{error::NodeError, level::Level};
+use state_machine::{Domain, Growth, Tick, Transaction};
 
 pub use self::{
     callbacks::{CALLBACKS_OF_KEY_MAX, CallbackDelivery, callback, queued_callbacks},
@@ -30,13 +31,13 @@ pub use self::{
     records::{KEEP_FOR, OPEN_TASKS_OF_KEY_MAX, listed, open_tasks, task},
     watches::{FolderWatch, mark, marks},
 };
-use crate::{Domain, Tick, Transaction};
 
 /// The domain.
 pub struct Tasks;
 
 impl Domain for Tasks {
     const TAG: u8 = 16;
+    const TRACE_NAME: &'static str = "state::tasks::Tasks";
     type Command = Command;
     /// Whether the command took effect; `false`: it exists already, or its version is outdated.
     type Output = bool;
@@ -71,5 +72,19 @@ impl Domain for Tasks {
         let is_due = tick.level >= Level::LIBRARY
             && (records::has_expired(tick.rows, tick.now) || watches::has_retired(tick.rows));
         if is_due { vec![Command::Expire] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create(_) | Self::Define(_) => true,
+            Self::Update(_)
+            | Self::CallBack(_)
+            | Self::CallbackEnded { .. }
+            | Self::Undefine { .. }
+            | Self::Mark { .. }
+            | Self::Expire => false,
+        }
     }
 }

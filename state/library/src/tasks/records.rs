@@ -8,15 +8,13 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use state_machine::{Domain as _, Table, Transaction, key};
 
 use super::{
     Event, NewTask, Notice, TaskRecord, Tasks, Update, callbacks,
     counts::{Counter, next_sequence},
 };
-use crate::{
-    Domain as _, Table, Transaction, key,
-    library::{self, Library},
-};
+use crate::library::{self, Library};
 
 /// The tasks of one API key that wait or run.
 pub const OPEN_TASKS_OF_KEY_MAX: u64 = 10_000;

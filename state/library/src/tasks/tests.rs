@@ -6,13 +6,14 @@ use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
+use state_machine::{jobs::JobKind as _, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     Callback, Command, Definition, Document, Folder, FolderWatch, KEEP_FOR, Mark, NewTask, Notice,
     OPEN_TASKS_OF_KEY_MAX, Status, Tasks, Update, listed, marks, open_tasks, queued_callbacks,
     task,
 };
-use crate::{jobs::JobKind as _, tests::Replica};
 
 fn status(finished_at: Option<LogTime>) -> Status {
     let list = if finished_at.is_some() { "ended" } else { "open" };
@@ -68,7 +69,7 @@ fn watch_id(replica: &Replica) -> u64 {
 
 #[test]
 fn an_update_of_an_outdated_version_has_none_of_its_effects() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     assert_eq!(create(&mut replica, "a", "shop"), Ok(true));
     assert_eq!(create(&mut replica, "a", "shop"), Ok(false));
     let (key, subject, request) = ("shop".into(), "a".into(), Document::default());
@@ -85,7 +86,7 @@ fn an_update_of_an_outdated_version_has_none_of_its_effects() {
 
 #[test]
 fn tasks_are_listed_newest_first_and_removed_thirty_days_after_their_end() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for id in ["b", "c", "a"] {
         create(&mut replica, id, "shop").unwrap();
     }
@@ -101,7 +102,7 @@ fn tasks_are_listed_newest_first_and_removed_thirty_days_after_their_end() {
 
 #[test]
 fn a_key_with_a_full_queue_is_refused_until_a_task_ends() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for number in 0..OPEN_TASKS_OF_KEY_MAX {
         create(&mut replica, &alloc::format!("{number}"), "shop").unwrap();
     }
@@ -114,7 +115,7 @@ fn a_key_with_a_full_queue_is_refused_until_a_task_ends() {
 
 #[test]
 fn a_definition_needs_a_new_number_or_the_next_version_and_its_own_name() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     assert_eq!(define(&mut replica, 5, 1, "in"), Ok(true));
     assert_eq!(define(&mut replica, 5, 1, "in"), Ok(false));
     assert_eq!(define(&mut replica, 4, 1, "out"), Ok(false));
@@ -124,7 +125,7 @@ fn a_definition_needs_a_new_number_or_the_next_version_and_its_own_name() {
 
 #[test]
 fn a_written_file_stays_marked_until_its_watch_is_replaced() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     define(&mut replica, 5, 1, "in").unwrap();
     let watch = watch_id(&replica);
     let written = Mark { path: "in/a.mp4".into(), version: None, at: LogTime(0) };

@@ -3,12 +3,12 @@
 use alloc::{string::ToString as _, vec::Vec};
 
 use proto::{error::NodeError, store::View};
-
-use super::{Folder, Mark, Tasks, Watch, counts::next_sequence};
-use crate::{
+use state_machine::{
     Domain as _, Table, Transaction,
     jobs::{self, Job, JobKind, Jobs, Policy},
 };
+
+use super::{Folder, Mark, Tasks, Watch, counts::next_sequence};
 
 /// The marks that one command sweeps.
 const SWEPT_AT_ONCE_MAX: usize = 1_024;

@@ -21,13 +21,12 @@ use proto::{
     store::View,
 };
 
-pub(crate) use self::rows::BLOBS;
 use self::rows::{EXPIRIES, TOMBSTONES, TRASH, UPLOADS};
 pub use self::{
     model::{Blob, Command, Event, Place, Upload, Usage},
-    rows::{get, is_deleted, list, trash, upload, uploads, usage},
+    rows::{BLOBS, get, is_deleted, list, trash, upload, uploads, usage},
 };
-use crate::{Domain, Tick, Transaction, losses};
+use crate::{Domain, Growth, Tick, Transaction, losses};
 
 /// What the ids of recordings and screenshots begin with.
 pub const RECORDING_PREFIX: &str = "RC_";
@@ -45,6 +44,7 @@ pub struct Blobs;
 
 impl Domain for Blobs {
     const TAG: u8 = 14;
+    const TRACE_NAME: &'static str = "state::blobs::Blobs";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -87,6 +87,13 @@ impl Domain for Blobs {
     }
 }
 
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        // A blob holds the bytes of an asset or a recording that was accepted before.
+        false
+    }
+}
+
 /// Checks that `retain` would succeed, and writes nothing.
 ///
 /// # Errors
@@ -99,7 +106,7 @@ pub fn require(rows: &dyn View, id: &str) -> Result<Blob, NodeError> {
 ///
 /// # Errors
 /// As [`require`].
-pub(crate) fn retain(tx: &mut Transaction<'_>, id: &str) -> Result<(), NodeError> {
+pub fn retain(tx: &mut Transaction<'_>, id: &str) -> Result<(), NodeError> {
     let blob = require(tx, id)?;
     rows::update(tx, &blob, |blob| {
         blob.references = blob.references.saturating_add(1);
@@ -110,7 +117,7 @@ pub(crate) fn retain(tx: &mut Transaction<'_>, id: &str) -> Result<(), NodeError
 
 /// Drops a reference. After the last one the blob is deleted by a later command, so the same
 /// transaction may retain it again.
-pub(crate) fn release(tx: &mut Transaction<'_>, id: &str) {
+pub fn release(tx: &mut Transaction<'_>, id: &str) {
     let Some(blob) = get(tx, id).filter(|blob| blob.references > 0) else { return };
     let now = tx.at;
     rows::update(tx, &blob, |blob| {
@@ -158,7 +165,7 @@ fn record_copy(
 }
 
 /// Replaces the nodes that a blob's row lists.
-pub(crate) fn set_nodes(tx: &mut Transaction<'_>, id: &str, nodes: Vec<NodeId>) {
+pub fn set_nodes(tx: &mut Transaction<'_>, id: &str, nodes: Vec<NodeId>) {
     let Some(blob) = get(tx, id) else { return };
     rows::update(tx, &blob, |blob| blob.place = Place::Disks(nodes));
 }

@@ -8,7 +8,7 @@ use super::{Blob, Blobs, Upload, Usage};
 use crate::{Table, Transaction};
 
 /// By id.
-pub(crate) const BLOBS: Table<Blob> = Table::of::<Blobs>(0);
+pub const BLOBS: Table<Blob> = Table::of::<Blobs>(0);
 /// Under the empty key. It stays once it is written.
 const USAGE: Table<Usage> = Table::of::<Blobs>(1);
 /// By time and id: blobs without references, and the rows of `TOMBSTONES`.

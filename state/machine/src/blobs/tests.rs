@@ -6,7 +6,7 @@ use core::time::Duration;
 use proto::{error::ErrorCode, id::NodeId, time::LogTime};
 
 use super::{Blobs, Command, Place, Upload, get, is_deleted, require, trash, upload, usage};
-use crate::tests::Replica;
+use crate::{CORE_DOMAINS, testing::Replica};
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -22,7 +22,7 @@ fn nodes(numbers: &[u16]) -> Vec<NodeId> {
 
 #[test]
 fn a_blob_that_nothing_retains_goes_after_its_time_and_does_not_come_back() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     create(&mut replica, "a", Place::Bucket);
     create(&mut replica, "a", Place::Bucket);
     assert_eq!(usage(&replica.rows).map(|usage| (usage.blobs, usage.bytes)), Some((1, 7)));
@@ -41,7 +41,7 @@ fn a_blob_that_nothing_retains_goes_after_its_time_and_does_not_come_back() {
 
 #[test]
 fn a_blob_counts_once_it_is_stored_and_a_new_copy_replaces_the_lost_ones() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     create(&mut replica, "a", Place::Disks(nodes(&[1])));
     assert!(require(&replica.rows, "a").is_err());
     let store = Command::Store { id: "a".into(), nodes: nodes(&[1, 2]) };
@@ -54,7 +54,7 @@ fn a_blob_counts_once_it_is_stored_and_a_new_copy_replaces_the_lost_ones() {
 
 #[test]
 fn only_one_node_takes_an_upload_over() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     let at = |node| Upload {
         asset: "a".into(),
         node: NodeId(node),

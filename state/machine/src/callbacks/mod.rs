@@ -41,7 +41,7 @@ pub use self::{
     },
 };
 use crate::{
-    Domain, Tick, Transaction,
+    Domain, Growth, Tick, Transaction,
     chat::{Chat, ChatChange},
     jobs::Status,
 };
@@ -105,6 +105,7 @@ pub struct Callbacks;
 
 impl Domain for Callbacks {
     const TAG: u8 = 11;
+    const TRACE_NAME: &'static str = "state::callbacks::Callbacks";
     type Command = Command;
     /// The reply of a chat command, and otherwise [`Reply::Done`].
     type Output = Reply;
@@ -170,6 +171,20 @@ impl Domain for Callbacks {
     }
 }
 
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::WithContext { command, .. } => command.adds_data(),
+            Self::Subscribe(_)
+            | Self::Unsubscribe(_)
+            | Self::SetPaused(..)
+            | Self::Acknowledge(..)
+            | Self::Trim(_)
+            | Self::Presence(_) => false,
+        }
+    }
+}
+
 /// Records an event of another domain in its transaction. Without a subscription to its kind this
 /// reads and writes no row, and does not call `fields`.
 ///
@@ -190,7 +205,7 @@ pub fn report(
 }
 
 /// As [`report`], for an event of a live chat. Those of one live chat arrive in order.
-pub(crate) fn report_in_live_chat(
+pub fn report_in_live_chat(
     tx: &mut Transaction<'_>,
     kind: Kind,
     room: &im::LiveChatId,

@@ -21,11 +21,11 @@ use super::{
     oldest, report, skip_lost_numbers,
 };
 use crate::{
-    Domain as _, Machine, Transaction,
+    CORE_DOMAINS, Domain as _, Machine, Transaction,
     chat::Chat,
     encode,
     jobs::{Jobs, Leased as _},
-    tests::Replica,
+    testing::Replica,
 };
 
 const DAY: Duration = Duration::from_hours(24);
@@ -54,7 +54,7 @@ fn message(to: &str, number: u128) -> chat::Command {
 }
 
 fn with_users() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     for name in ["ada", "bob", "cy"] {
         let (key, credential) = (ClientKey::default(), Credential::External);
         let action = AccountAction::Create {
@@ -141,7 +141,7 @@ fn a_repeated_send_is_one_event_and_a_restored_replica_has_the_subscriptions() {
     let mut replica = with_users();
     let id = subscribe(&mut replica, terms("a", 10));
     let state = replica.machine.state().clone();
-    replica.machine = Machine::restore(&replica.rows).unwrap();
+    replica.machine = Machine::restore(CORE_DOMAINS, &replica.rows).unwrap();
     assert_eq!(*replica.machine.state(), state);
     for _ in 0..2 {
         let command =
@@ -173,10 +173,17 @@ fn after_a_restore_new_events_have_new_numbers_and_those_that_wait_keep_theirs()
 
 #[test]
 fn other_domains_report_by_user_and_make_no_fields_that_nobody_wants() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     let id = subscribe(&mut replica, Terms { kinds: [Kind::FileStored].into(), ..terms("a", 10) });
     let (mut state, mut batch) = (replica.machine.state().clone(), Batch::new());
-    let mut tx = Transaction::new(&replica.rows, LogTime(1), Level::MAX, &mut state, &mut batch);
+    let mut tx = Transaction::new(
+        CORE_DOMAINS,
+        &replica.rows,
+        LogTime(1),
+        Level::MAX,
+        &mut state,
+        &mut batch,
+    );
     report(&mut tx, Kind::FileDeleted, None, || panic!("not subscribed"));
     report(&mut tx, Kind::FileStored, Some(&user("ada")), || serde_json::json!({ "file": "f" }));
     assert_eq!(
@@ -215,7 +222,7 @@ fn a_removed_subscription_leaves_no_rows_and_its_name_starts_anew() {
 
 #[test]
 fn subscriptions_are_bounded_and_only_another_url_ends_a_pause() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     let ids: Vec<_> = (0..SUBSCRIPTIONS_MAX)
         .map(|n| subscribe(&mut replica, terms(&format!("{n}"), 1)))
         .collect();

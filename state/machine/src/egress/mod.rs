@@ -25,7 +25,7 @@ pub use self::{
     jobs::{ExportJob, WebhookJob},
 };
 use crate::{
-    DOMAINS, Domain, State, Tick, Transaction,
+    Domain, State, Tick, Transaction,
     jobs::Leased,
     outbox,
     rooms::{RoomEvent, Rooms},
@@ -43,6 +43,7 @@ pub struct Egresses;
 
 impl Domain for Egresses {
     const TAG: u8 = 2;
+    const TRACE_NAME: &'static str = "state::egress::Egresses";
     type Command = Command;
     /// The egress after the command, unless it is unknown or forgotten.
     type Output = Option<Box<Egress>>;
@@ -119,7 +120,7 @@ fn change(tx: &mut Transaction<'_>, command: &Command) -> Result<(), Reject> {
 }
 
 /// Stops the running egresses of a room.
-pub(crate) fn stop_all(tx: &mut Transaction<'_>, room: &RoomName) {
+pub fn stop_all(tx: &mut Transaction<'_>, room: &RoomName) {
     let running = tx.state().egresses.of_room(room).filter(|egress| egress.runs());
     let ids: Vec<EgressId> = running.map(|egress| egress.id.clone()).collect();
     for egress in ids {
@@ -139,7 +140,7 @@ fn has_long_target(action: &Action) -> bool {
 }
 
 /// Gives an egress the result of its export, and returns whether it has waited for that.
-pub(crate) fn finish_export(
+pub fn finish_export(
     tx: &mut Transaction<'_>,
     egress: EgressId,
     result: Result<Box<Exported>, ExportFault>,
@@ -151,11 +152,7 @@ pub(crate) fn finish_export(
 }
 
 /// Changes the file list of an egress, unless the egress is forgotten.
-pub(crate) fn edit_files(
-    tx: &mut Transaction<'_>,
-    id: &EgressId,
-    edit: impl FnOnce(&mut Vec<File>),
-) {
+pub fn edit_files(tx: &mut Transaction<'_>, id: &EgressId, edit: impl FnOnce(&mut Vec<File>)) {
     let at = snapshot::advance(tx);
     let events = tx.state_mut().egresses.edit_files(at, id, edit);
     commit(tx, events);
@@ -169,7 +166,7 @@ fn commit(tx: &mut Transaction<'_>, events: Vec<Event>) {
         tx.emit::<Rooms>(vec![RoomEvent::EgressChanged(room.clone())]);
         outbox::on_egress(tx, event);
         jobs::follow(tx, event);
-        DOMAINS.iter().for_each(|domain| (domain.follow_egress)(tx, &event.egress));
+        tx.domains.iter().for_each(|domain| (domain.follow_egress)(tx, &event.egress));
         if event.kind == EventKind::Started {
             tx.wake_leader();
         }

@@ -13,13 +13,7 @@ use super::{
 use crate::Transaction;
 
 /// Announces one, before a node writes its first byte.
-pub(crate) fn begin(
-    tx: &mut Transaction<'_>,
-    id: FileId,
-    name: String,
-    node: NodeId,
-    uses_bucket: bool,
-) {
+pub fn begin(tx: &mut Transaction<'_>, id: FileId, name: String, node: NodeId, uses_bucket: bool) {
     let file = File {
         id,
         owner: None,
@@ -37,7 +31,7 @@ pub(crate) fn begin(
 }
 
 /// Records where its bytes are. Returns whether it still exists.
-pub(crate) fn store(tx: &mut Transaction<'_>, id: FileId, stored: Box<Stored>) -> bool {
+pub fn store(tx: &mut Transaction<'_>, id: FileId, stored: Box<Stored>) -> bool {
     let Some(file) = rows::get(tx, id) else { return false };
     rows::update(tx, &file, |file| {
         file.charged_bytes = stored.uploaded_bytes;
@@ -49,7 +43,7 @@ pub(crate) fn store(tx: &mut Transaction<'_>, id: FileId, stored: Box<Stored>) -
 
 /// Deletes one, whoever holds it. Its person may be erased later, so its tombstone stays for good:
 /// a node deletes its copy however long it was away.
-pub(crate) fn delete(tx: &mut Transaction<'_>, id: FileId) {
+pub fn delete(tx: &mut Transaction<'_>, id: FileId) {
     let Some(file) = rows::get(tx, id) else { return };
     destroy(tx, &file, Tombstone::Deleted);
 

@@ -41,7 +41,7 @@ pub fn is_withheld(rows: &dyn View, id: FileId) -> bool {
 }
 
 /// Holds the files of a message in all its `forms`, and returns them.
-pub(crate) fn hold_of_message(
+pub fn hold_of_message(
     tx: &mut Transaction<'_>,
     forms: &[&Content],
     options: &MessageOptions,
@@ -53,14 +53,14 @@ pub(crate) fn hold_of_message(
 }
 
 /// Holds the files of a profile, and returns them.
-pub(crate) fn hold_of_profile(tx: &mut Transaction<'_>, profile: &Profile) -> Vec<FileId> {
+pub fn hold_of_profile(tx: &mut Transaction<'_>, profile: &Profile) -> Vec<FileId> {
     let avatar = scan::ids_in([profile.avatar.as_bytes()]);
     let custom = scan::ids_in(profile.custom.values().map(|field| field.value.as_bytes()));
     hold(tx, avatar.into_iter().chain(custom))
 }
 
 /// Lets go of the files of one report. A withheld file ends with its last one.
-pub(crate) fn release(tx: &mut Transaction<'_>, files: &[FileId]) {
+pub fn release(tx: &mut Transaction<'_>, files: &[FileId]) {
     for id in files {
         let Some(evidence) = EVIDENCE.get(tx, &id.0) else { continue };
         if evidence.reports > 1 {

@@ -10,8 +10,8 @@
 //! exports.
 
 mod address;
-pub(crate) mod archives;
-pub(crate) mod evidence;
+pub mod archives;
+pub mod evidence;
 mod model;
 mod profiles;
 mod references;
@@ -39,7 +39,6 @@ use proto::{
 };
 use serde_json::json;
 
-pub(crate) use self::rows::FILES;
 use self::rows::{EXPIRIES, TOMBSTONES, TRASH};
 pub use self::{
     address::{Address, FileId, FileIdInvalid, Thumbnail, Variant},
@@ -48,13 +47,13 @@ pub use self::{
         Command, Event, File, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone, Upload,
         Usage,
     },
-    rows::{Position, by_id, get, is_used, list, tombstone, trash, usage},
+    rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},
 };
 use crate::{
-    Domain, Tick, Transaction,
+    Domain, Growth, Tick, Transaction,
     callbacks::{self, Kind},
     chat::ChatChange,
-    erasures, losses,
+    erasure_table, losses,
 };
 
 /// Most files of one account, whatever their size.
@@ -75,6 +74,7 @@ pub struct Files;
 
 impl Domain for Files {
     const TAG: u8 = 12;
+    const TRACE_NAME: &'static str = "state::files::Files";
     type Command = Command;
     /// The file that the command names, as it is afterwards or was before its deletion.
     type Output = Option<File>;
@@ -130,6 +130,21 @@ impl Domain for Files {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let has_expired = EXPIRIES.list(tick.rows, &[], 1).iter().any(|(at, _)| *at <= tick.now);
         if has_expired || references::is_due(tick.rows) { vec![Command::Expire] } else { vec![] }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Create(_) => true,
+            Self::SetLength { .. }
+            | Self::Move { .. }
+            | Self::Store { .. }
+            | Self::Copied { .. }
+            | Self::Delete { .. }
+            | Self::Purged { .. }
+            | Self::Expire => false,
+        }
     }
 }
 
@@ -255,7 +270,7 @@ fn record_copy(
 }
 
 /// Replaces the nodes that a file's row lists.
-pub(crate) fn set_nodes(tx: &mut Transaction<'_>, id: FileId, nodes: Vec<NodeId>) {
+pub fn set_nodes(tx: &mut Transaction<'_>, id: FileId, nodes: Vec<NodeId>) {
     let Some(file) = get(tx, id) else { return };
     rows::update(tx, &file, |file| {
         if let Stage::Stored(stored) = &mut file.stage {
@@ -289,7 +304,7 @@ fn destroy(tx: &mut Transaction<'_>, file: &File, tombstone: Tombstone) {
 /// Whether a file's owner is erased, or is being erased.
 fn is_of_erased(tx: &Transaction<'_>, file: &File) -> bool {
     let owner = file.owner.as_ref().filter(|_| tx.level >= Level::RELEASE_0_4);
-    owner.is_some_and(|owner| erasures::of_user(tx, owner).is_some())
+    owner.is_some_and(|owner| erasure_table::of_user(tx, owner).is_some())
 }
 
 /// Tells back ends about a file, but not about an upload that never became one.

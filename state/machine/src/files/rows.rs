@@ -8,7 +8,7 @@ use super::{File, FileId, Files, Tombstone, Usage};
 use crate::{Table, Transaction, key};
 
 /// By id.
-pub(crate) const FILES: Table<File> = Table::of::<Files>(0);
+pub const FILES: Table<File> = Table::of::<Files>(0);
 /// By [`Position`].
 const NEWEST: Table<FileId> = Table::of::<Files>(1);
 /// By owner and [`Position`].

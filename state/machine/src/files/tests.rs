@@ -19,7 +19,7 @@ use proto::{
 };
 
 use super::*;
-use crate::{chat::Chat, tests::Replica};
+use crate::{CORE_DOMAINS, chat::Chat, testing::Replica};
 
 const HOUR: Duration = Duration::from_hours(1);
 const ONE: FileId = FileId([1; 16]);
@@ -55,7 +55,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let mut world = Self { replica: Replica::default(), keys: 0 };
+        let mut world = Self { replica: Replica::new(CORE_DOMAINS), keys: 0 };
         for name in ["ada", "bob"] {
             let action = AccountAction::Create {
                 key: ClientKey::default(),

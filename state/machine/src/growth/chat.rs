@@ -9,7 +9,7 @@ use proto::im::{
 };
 
 use super::Growth;
-use crate::chat_invitations::calls;
+use crate::call_message;
 
 impl Growth for Command {
     fn adds_data(&self) -> bool {
@@ -41,7 +41,9 @@ impl Growth for Command {
 
 /// A call in a conversation cannot begin without its message.
 fn begins_call(content: &Content) -> bool {
-    [false, true].into_iter().any(|is_video| *content == calls::message_content(is_video, None))
+    [false, true]
+        .into_iter()
+        .any(|is_video| *content == call_message::message_content(is_video, None))
 }
 
 impl Growth for AccountAction {

@@ -24,7 +24,7 @@ pub use self::{
     model::{Action, Command, Job, JobId, JobKind, Policy, Report, Status, create, put, remove},
     table::JobTable,
 };
-use crate::{Domain, State, Table, Tick, Transaction, key};
+use crate::{Domain, Growth, State, Table, Tick, Transaction, key};
 
 /// Most jobs of one kind, finished ones included.
 pub const JOBS_OF_KIND_MAX: usize = 65_536;
@@ -65,6 +65,7 @@ pub struct Jobs;
 
 impl Domain for Jobs {
     const TAG: u8 = 4;
+    const TRACE_NAME: &'static str = "state::jobs::Jobs";
     type Command = Command;
     /// The job before the command.
     type Output = Option<Box<Job>>;
@@ -111,6 +112,12 @@ impl Domain for Jobs {
 
         let expire = |id: &JobId| Command { job: id.clone(), action: Action::Expire };
         releases.chain(jobs.expired(tick.now).map(expire)).take(DUE_MAX).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

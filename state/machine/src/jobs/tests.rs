@@ -10,7 +10,7 @@ use super::{
     Action, Command, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind, Jobs, Leased as _, Policy,
     Report, Status, VALUE_BYTES_MAX, create, put, remove,
 };
-use crate::{Machine, tests::Replica};
+use crate::{CORE_DOMAINS, Machine, testing::Replica};
 
 struct Count;
 
@@ -27,7 +27,7 @@ fn id() -> JobId {
 
 impl Replica {
     fn with_job(policy: Policy) -> Self {
-        let mut replica = Self::default();
+        let mut replica = Self::new(CORE_DOMAINS);
         replica.apply::<Jobs>(&put::<Count>("sheep", &7, policy)).unwrap();
         replica
     }
@@ -127,7 +127,7 @@ fn an_oversized_checkpoint_is_refused_and_an_oversized_output_fails_the_job() {
 
 #[test]
 fn a_kind_outgrows_the_limit_of_released_programs_only_at_level_4() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     let numbered = |number: usize| put::<Count>(&number.to_string(), &7, Policy::default());
     for number in 0..JOBS_OF_KIND_LEGACY_MAX {
         replica.apply_at::<Jobs>(Level::LIBRARY, &numbered(number)).unwrap();
@@ -141,7 +141,7 @@ fn a_kind_outgrows_the_limit_of_released_programs_only_at_level_4() {
 
 #[test]
 fn jobs_are_found_by_kind_and_holder_and_those_of_every_lost_node_are_released() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(CORE_DOMAINS);
     for kind in ["a", "b"] {
         for node in [0, 1, 2, u16::MAX] {
             let job = JobId { kind: kind.into(), name: node.to_string() };
@@ -167,7 +167,7 @@ proptest! {
 
     #[test]
     fn epochs_only_grow_and_commands_are_idempotent(steps in prop::collection::vec((0..8_u8, 0..3_u16), 1..80)) {
-        let (mut replica, mut last) = (Replica::default(), 0_u64);
+        let (mut replica, mut last) = (Replica::new(CORE_DOMAINS), 0_u64);
         for (kind, small) in steps {
             let epoch = last.saturating_sub(u64::from(small / 2));
             let report = |report| Command { job: id(), action: Action::Report { epoch, report } };
@@ -189,7 +189,7 @@ proptest! {
             let once = replica.rows.clone();
             replica.apply::<Jobs>(&command).unwrap();
             prop_assert_eq!(&replica.rows, &once);
-            let restored = Machine::restore(&once).unwrap();
+            let restored = Machine::restore(CORE_DOMAINS, &once).unwrap();
             prop_assert_eq!(&restored.state().jobs, &replica.machine.state().jobs);
         }
     }

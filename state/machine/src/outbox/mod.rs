@@ -5,15 +5,14 @@
 //! `rooms-webhooks` runs. Registration needs [`Level::JOBS`], so no row is written below it.
 //!
 //! Codemap: `model` types; `kind` event names; `payloads` which event gives which webhook; `queues`
-//! rows and their limits; `erasure` what webhooks keep of an erased person.
+//! rows and their limits; `erasure` what webhooks keep of an erased person. Its tests are in
+//! `state-registry`, because any domain may add a webhook.
 
 mod erasure;
 mod kind;
 mod model;
 mod payloads;
 mod queues;
-#[cfg(test)]
-mod tests;
 
 use alloc::{boxed::Box, collections::BTreeSet, string::String, sync::Arc, vec, vec::Vec};
 use core::time::Duration;
@@ -29,7 +28,7 @@ pub use self::{
     queues::{BACKLOG_MAX, Backlog, QUEUE_MAX, backlog, front, oldest, queues},
 };
 use crate::{
-    Domain, State, Tick, Transaction,
+    Domain, Growth, State, Tick, Transaction,
     jobs::{self, JobKind as _, Jobs, Policy, Status},
 };
 
@@ -38,7 +37,7 @@ pub const RECEIVERS_MAX: usize = 64;
 /// An entry is dropped after this long, and a receiver that no node has served is forgotten.
 pub const AGE_MAX: Duration = Duration::from_hours(24);
 /// Entries that one command expires at most, so that it does not hold up calls.
-const EXPIRIES_MAX: usize = 2_048;
+pub const EXPIRIES_MAX: usize = 2_048;
 /// The sequence numbers below it are those of imported entries.
 const APPENDED_FROM: u64 = 1 << 55;
 
@@ -47,6 +46,7 @@ pub struct Outbox;
 
 impl Domain for Outbox {
     const TAG: u8 = 5;
+    const TRACE_NAME: &'static str = "state::outbox::Outbox";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -99,6 +99,12 @@ impl Domain for Outbox {
     }
 }
 
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
+    }
+}
+
 /// Why receivers get nothing at the moment, as far as their jobs say.
 #[must_use]
 pub fn failures(state: &State) -> Vec<String> {
@@ -115,7 +121,7 @@ pub(crate) fn on_ingress(tx: &mut Transaction<'_>, event: &ingress::Event) {
 }
 
 /// Records the webhook `event` of a room, open or not, with `json` under `field`.
-pub(crate) fn on_announcement(
+pub fn on_announcement(
     tx: &mut Transaction<'_>,
     room: &RoomName,
     event: &str,
@@ -133,13 +139,7 @@ pub(crate) fn on_announcement(
 
 /// Records the webhook `event` of something other than a room, in order for `queue`, with `json`
 /// under `field`.
-pub(crate) fn on_event(
-    tx: &mut Transaction<'_>,
-    queue: &str,
-    event: &str,
-    field: &str,
-    json: &str,
-) {
+pub fn on_event(tx: &mut Transaction<'_>, queue: &str, event: &str, field: &str, json: &str) {
     let fields = vec![(field.into(), json.into())];
     let payload =
         Payload { event: event.into(), queue: queue.into(), subject: Subject::None, fields };
@@ -163,7 +163,7 @@ fn record(tx: &mut Transaction<'_>, cause: Option<Cause>) {
 }
 
 /// The finaliser of SplitMix64, a bijection.
-pub(crate) const fn mix(value: u64) -> u64 {
+pub const fn mix(value: u64) -> u64 {
     let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let value = (value ^ (value >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     value ^ (value >> 31)

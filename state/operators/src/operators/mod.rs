@@ -14,104 +14,22 @@ use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
     store::View,
-    time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+pub use state_machine::operator_table::{
+    Credential, OPERATORS_MAX, Operator, Role, Session, SessionDigest, all, find,
+};
+use state_machine::{
+    Domain, Growth, Table, Transaction, operator_table, operator_table::OPERATORS,
+};
 
-pub use self::rights::OperatorTable;
-use crate::{Domain, Table, Transaction};
-
-/// Most operators.
-pub const OPERATORS_MAX: usize = 1_000;
 /// Most sessions of one operator. A further one ends the oldest.
 pub const SESSIONS_MAX: usize = 16;
 /// The longest name, which is that of an e-mail address (RFC 5321 section 4.5.3.1.3).
 pub const NAME_BYTES_MAX: usize = 254;
 
-/// By name.
-const OPERATORS: Table<Operator> = Table::of::<Operators>(0);
 /// By name. An operator who last signed in before level 5 has none.
 const PROVIDER_CLAIMS: Table<ProviderClaims> = Table::of::<Operators>(2);
-
-/// The SHA-256 of a session's secret.
-pub type SessionDigest = [u8; 32];
-
-/// What an operator may do. Each role includes those before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Role {
-    /// Looks at figures and lists.
-    Viewer,
-    /// Also acts against people and content.
-    Moderator,
-    /// Does everything.
-    Admin,
-}
-
-impl Role {
-    /// Every role, the lowest first.
-    pub const ALL: [Self; 3] = [Self::Viewer, Self::Moderator, Self::Admin];
-
-    /// Its name in the API.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Moderator => "moderator",
-            Self::Admin => "admin",
-        }
-    }
-}
-
-/// How an operator signs in.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Credential {
-    /// By a password, of which this is the hash in PHC string form.
-    Password(String),
-    /// At an OpenID provider. Only issuer and subject together name a person for good (OpenID
-    /// Connect Core 1.0 section 5.7).
-    Provider {
-        /// The provider.
-        issuer: String,
-        /// The person's id there.
-        subject: String,
-    },
-}
-
-/// One sign-in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Session {
-    /// What its bearer is recognised by.
-    pub digest: SessionDigest,
-    /// When it ends.
-    pub expires_at: LogTime,
-}
-
-/// An operator.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Operator {
-    /// Unique, and without capital letters of ASCII.
-    pub name: String,
-    /// What it may do.
-    pub role: Role,
-    /// How it signs in.
-    pub credential: Credential,
-    /// Whether it is kept from signing in.
-    pub is_disabled: bool,
-    /// When it was added.
-    pub created_at: LogTime,
-    /// When it last signed in.
-    pub signed_in_at: Option<LogTime>,
-    /// The oldest first. Some may have expired.
-    pub sessions: Vec<Session>,
-}
-
-impl Operator {
-    /// The session with this digest, unless it has ended.
-    #[must_use]
-    pub fn session(&self, digest: &SessionDigest, now: LogTime) -> Option<&Session> {
-        self.sessions.iter().find(|session| session.digest == *digest && now < session.expires_at)
-    }
-}
 
 /// What an administrator changes; `None` leaves a field as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -197,7 +115,8 @@ pub struct RightsLost;
 pub struct Operators;
 
 impl Domain for Operators {
-    const TAG: u8 = 30;
+    const TAG: u8 = operator_table::TAG;
+    const TRACE_NAME: &'static str = "state::operators::Operators";
     type Command = Command;
     /// The operator after the command, or before its removal.
     type Output = Operator;
@@ -265,22 +184,16 @@ impl Domain for Operators {
     }
 }
 
-/// The operator of this name.
-#[must_use]
-pub fn find(rows: &dyn View, name: &str) -> Option<Operator> {
-    OPERATORS.get(rows, name.as_bytes())
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
+    }
 }
 
 /// What the identity provider last said of the operator of this name.
 #[must_use]
 pub fn provider_claims(rows: &dyn View, name: &str) -> Option<ProviderClaims> {
     PROVIDER_CLAIMS.get(rows, name.as_bytes())
-}
-
-/// All operators, by name.
-#[must_use]
-pub fn all(rows: &dyn View) -> Vec<Operator> {
-    OPERATORS.list(rows, &[], OPERATORS_MAX)
 }
 
 /// Whether any operator signs in by password.
@@ -297,7 +210,7 @@ fn save(tx: &mut Transaction<'_>, operator: &Operator) {
         rights::note_loss(tx, operator);
     }
     OPERATORS.put(tx, operator.name.as_bytes(), operator);
-    rights::refresh(tx, &operator.name);
+    operator_table::refresh(tx, &operator.name);
 }
 
 fn remove(tx: &mut Transaction<'_>, operator: &Operator) {
@@ -306,7 +219,7 @@ fn remove(tx: &mut Transaction<'_>, operator: &Operator) {
         PROVIDER_CLAIMS.remove(tx, operator.name.as_bytes());
     }
     OPERATORS.remove(tx, operator.name.as_bytes());
-    rights::refresh(tx, &operator.name);
+    operator_table::refresh(tx, &operator.name);
 }
 
 fn with_credential(rows: &dyn View, credential: &Credential) -> Option<Operator> {

@@ -4,12 +4,13 @@ use alloc::{format, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, level::Level, time::LogTime};
+use state_machine::{Machine, table, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     Change, Command, Credential, OPERATORS, OPERATORS_MAX, Operator, Operators, Role, SESSIONS_MAX,
     SignIn, find,
 };
-use crate::{Machine, table, tests::Replica};
 
 const LIFETIME: Duration = Duration::from_millis(100);
 
@@ -48,7 +49,7 @@ fn sessions(replica: &Replica) -> Vec<u8> {
 }
 
 fn with_two_sessions() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for command in [add("night"), by_password("hash", 1), by_password("hash", 2)] {
         run(&mut replica, &command).unwrap();
     }
@@ -98,7 +99,7 @@ fn sessions_expire_and_the_oldest_makes_room() {
 
 #[test]
 fn a_provider_sets_the_role_and_cannot_lift_a_disablement_by_another_name() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     run(&mut replica, &by_provider("night", Role::Admin, 1)).unwrap();
     let operator = run(&mut replica, &by_provider("renamed", Role::Viewer, 2)).unwrap();
     assert_eq!((operator.name.as_str(), operator.role), ("night", Role::Viewer));
@@ -119,7 +120,7 @@ fn a_provider_does_not_take_over_an_operator_with_a_password() {
 
 #[test]
 fn names_and_their_number_are_bounded() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     assert_eq!(run(&mut replica, &add("")), Err(ErrorCode::FieldLength));
     for name in ["two words", "..", "line\n"] {
         assert_eq!(run(&mut replica, &add(name)), Err(ErrorCode::MalformedRequest));
@@ -141,7 +142,7 @@ fn rights_since_s(replica: &Replica) -> u64 {
 /// Asks the table in memory, which must be what a restart reads from the rows.
 fn has_lost_rights_since(replica: &Replica, since_s: u64) -> bool {
     let table = &replica.machine.state().operators;
-    assert_eq!(&Machine::restore(&replica.rows).unwrap().state().operators, table);
+    assert_eq!(&Machine::restore(DOMAINS, &replica.rows).unwrap().state().operators, table);
     table.has_lost_rights_since("night", since_s)
 }
 
@@ -175,7 +176,7 @@ fn every_loss_of_rights_is_for_good_also_within_one_second() {
 
 #[test]
 fn a_demotion_by_the_configuration_ends_sessions_and_rights_once() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let operator = run(&mut replica, &by_provider("night", Role::Admin, 1)).unwrap();
     let demote = Command::Demote(operator.credential, Role::Moderator);
 

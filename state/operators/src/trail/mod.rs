@@ -13,9 +13,10 @@ use core::{convert::Infallible, time::Duration};
 
 use proto::{error::NodeError, id::NodeId, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Tick, Transaction};
 
 pub use self::owners::ENTRIES_PER_OWNER_MIN;
-use crate::{Domain, Table, Tick, Transaction, operators::Role};
+use crate::operators::Role;
 
 /// Most entries of one [`Share`]. A further one replaces the oldest of the largest owner.
 pub const ENTRIES_PER_SHARE_MAX: u32 = 100_000;
@@ -214,6 +215,7 @@ pub struct Trail;
 
 impl Domain for Trail {
     const TAG: u8 = 31;
+    const TRACE_NAME: &'static str = "state::trail::Trail";
     type Command = Command;
     /// How many entries were pushed out before their time.
     type Output = u64;
@@ -252,6 +254,12 @@ impl Domain for Trail {
             Some(age) if age >= retention + EXPIRY_SLACK => vec![Command::Expire],
             Some(_) | None => Vec::new(),
         }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -3,9 +3,9 @@
 use alloc::{string::String, vec::Vec};
 
 use proto::store::View;
+use state_machine::{Table, Transaction, key};
 
 use super::{Position, Share, Trail};
-use crate::{Table, Transaction, key};
 
 /// An owner of at most this many entries in a share loses none for being the largest.
 pub const ENTRIES_PER_OWNER_MIN: u32 = super::ENTRIES_PER_SHARE_MAX / 10;

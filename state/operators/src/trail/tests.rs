@@ -4,13 +4,14 @@ use alloc::{string::String, vec::Vec};
 use core::time::Duration;
 
 use proto::{id::NodeId, store::Batch, time::LogTime};
+use state_machine::{table, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     Actor, ActorKind, BY_SHARE, COUNTS, Command, ENTRIES, ENTRIES_PER_OWNER_MIN,
     ENTRIES_PER_SHARE_MAX, EXPIRY_SLACK, Entry, Filter, Outcome, Position, Role, SCANNED_MAX,
     Share, Trail, page,
 };
-use crate::{table, tests::Replica};
 
 const RETENTION: Duration = Duration::from_secs(100);
 
@@ -38,7 +39,7 @@ fn times(replica: &Replica, filter: &Filter) -> Vec<u64> {
 
 #[test]
 fn a_repeated_batch_adds_nothing_and_filters_narrow_the_trail() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let batch = [
         entry(1, ActorKind::AdminToken, 200),
         entry(2, ActorKind::BackEnd, 403),
@@ -63,7 +64,7 @@ fn a_repeated_batch_adds_nothing_and_filters_narrow_the_trail() {
 
 #[test]
 fn a_search_that_finds_nothing_for_long_goes_on_at_the_next_page() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     append(&mut replica, [entry(0, ActorKind::AdminToken, 200)]);
     append(&mut replica, (1..).take(SCANNED_MAX).map(|at| entry(at, ActorKind::Host, 200)));
 
@@ -77,7 +78,7 @@ fn a_search_that_finds_nothing_for_long_goes_on_at_the_next_page() {
 
 #[test]
 fn a_full_share_loses_its_own_oldest_entry() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     append(&mut replica, [entry(1, ActorKind::AdminToken, 200), entry(2, ActorKind::BackEnd, 200)]);
 
     let mut full = Batch::new();
@@ -95,7 +96,7 @@ fn a_meeting_that_fills_the_share_of_hosts_loses_only_its_own_entries() {
         let entries = times.map(|at| (owner.into(), entry(at, ActorKind::Host, 200))).collect();
         replica.apply::<Trail>(&Command::AppendOwned { entries, retention: RETENTION }).unwrap()
     };
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     append_as(&mut replica, "quiet", 0..1);
     append_as(&mut replica, "flood", 1..u64::from(ENTRIES_PER_OWNER_MIN) + 2);
 
@@ -133,7 +134,7 @@ fn a_request_that_the_node_gave_up_on_may_have_been_done() {
 
 #[test]
 fn an_entry_is_hidden_at_the_end_of_its_retention_and_then_leaves_no_rows() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     append(&mut replica, [entry(0, ActorKind::AdminToken, 200)]);
 
     replica.at = LogTime(0) + RETENTION;

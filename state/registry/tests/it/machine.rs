@@ -1,6 +1,4 @@
-//! Tests of dispatch, strict decoding and restoring, and the replica that the domains' tests use.
-
-use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
+//! Dispatch, strict decoding and restoring.
 
 use proto::{
     egress::{
@@ -9,78 +7,19 @@ use proto::{
     },
     id::NodeId,
     ingress,
-    level::{CLUSTER_TAG, Level},
-    room::{Command, Reject, RoomSettings, command::Action},
-    store::{Batch, Memory},
+    room::{Command, RoomSettings, command::Action},
+    store::Memory,
     time::LogTime,
 };
-
-use crate::{
-    Applied, DOMAINS, Domain, Machine, Tick, Unreadable,
+use state_machine::{
+    Machine, Unreadable,
     egress::Egresses,
     encode,
     ingress::Ingresses,
     rooms::{RoomTransactions, Rooms},
+    testing::Replica,
 };
-
-/// A machine with its rows and a clock.
-#[derive(Default)]
-pub(crate) struct Replica {
-    pub(crate) machine: Machine,
-    pub(crate) rows: Memory,
-    pub(crate) at: LogTime,
-}
-
-impl Replica {
-    fn apply_bytes(&mut self, command: &[u8]) -> Result<Applied, Unreadable> {
-        self.apply_bytes_at(Level::MAX, command)
-    }
-
-    fn apply_bytes_at(&mut self, level: Level, command: &[u8]) -> Result<Applied, Unreadable> {
-        let mut batch = Batch::new();
-        let applied = self.machine.apply(&self.rows, self.at, level, command, &mut batch);
-        self.rows.write(batch);
-        applied
-    }
-
-    pub(crate) fn apply<D: Domain>(
-        &mut self,
-        command: &D::Command,
-    ) -> Result<D::Output, D::Reject> {
-        self.apply_at::<D>(Level::MAX, command)
-    }
-
-    pub(crate) fn apply_at<D: Domain>(
-        &mut self,
-        level: Level,
-        command: &D::Command,
-    ) -> Result<D::Output, D::Reject> {
-        let applied = self.apply_bytes_at(level, &encode::<D>(command).unwrap()).unwrap();
-        *applied.result.downcast().unwrap()
-    }
-
-    pub(crate) fn room(&mut self, room: &str, action: Action) -> Result<(), Reject> {
-        self.apply::<Rooms>(&Command { room: room.into(), action })
-    }
-
-    pub(crate) fn open(&mut self, room: &str) {
-        self.apply::<Rooms>(&create(room)).unwrap();
-    }
-
-    /// Applies what is due to a leader that reaches these nodes; returns how many commands.
-    pub(crate) fn tick(&mut self, reachable: &[u16]) -> usize {
-        let due = crate::due(&Tick {
-            now: self.at,
-            level: Level::MAX,
-            leader: NodeId(reachable[0]),
-            reachable: &reachable.iter().copied().map(NodeId).collect(),
-            state: self.machine.state(),
-            rows: &self.rows,
-        });
-        due.iter().for_each(|command| drop(self.apply_bytes(command).unwrap()));
-        due.len()
-    }
-}
+use state_registry::DOMAINS;
 
 fn create(room: &str) -> Command {
     let action = Action::Create { sid: "RM_1".into(), settings: RoomSettings::default() };
@@ -88,15 +27,8 @@ fn create(room: &str) -> Command {
 }
 
 #[test]
-fn every_domain_has_a_tag_of_its_own() {
-    let tags: BTreeSet<u8> = DOMAINS.iter().map(|domain| domain.tag).collect();
-    assert_eq!(tags.len(), DOMAINS.len());
-    assert!(tags.iter().all(|tag| *tag < CLUSTER_TAG));
-}
-
-#[test]
 fn a_command_that_cannot_be_read_whole_is_an_error_and_changes_nothing() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let whole = encode::<Rooms>(&create("hall")).unwrap();
     for (bytes, error) in [
         (Vec::new(), Unreadable::Empty),
@@ -111,7 +43,7 @@ fn a_command_that_cannot_be_read_whole_is_an_error_and_changes_nothing() {
 
 #[test]
 fn a_snapshot_stays_as_it_was() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let before = replica.machine.state().clone();
     replica.room("hall", Action::SetMetadata { metadata: "later".into() }).unwrap();
@@ -121,7 +53,7 @@ fn a_snapshot_stays_as_it_was() {
 
 #[test]
 fn a_transaction_takes_effect_whole_or_not_at_all() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let commands = vec![create("hall"), Command { room: "yard".into(), action: Action::Close }];
     assert!(replica.apply::<RoomTransactions>(&commands).is_err());
     assert_eq!(replica.rows, Memory::default());
@@ -132,7 +64,7 @@ fn a_transaction_takes_effect_whole_or_not_at_all() {
 
 #[test]
 fn an_egress_is_assigned_follows_its_room_and_is_restored_with_the_ingresses() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let action = egress::command::Action::Start(Box::new(Start {
         room: "hall".into(),
@@ -156,7 +88,7 @@ fn an_egress_is_assigned_follows_its_room_and_is_restored_with_the_ingresses() {
     assert_eq!((replica.tick(&[1, 2]), replica.tick(&[1, 2]), replica.tick(&[2])), (1, 0, 1));
     replica.at = LogTime(7);
     replica.room("hall", Action::Close).unwrap();
-    let restored = Machine::restore(&replica.rows).unwrap();
+    let restored = Machine::restore(DOMAINS, &replica.rows).unwrap();
     assert_eq!(restored.state().egresses, replica.machine.state().egresses);
     assert_eq!(restored.state().ingresses.ingresses().count(), 1);
     let egress = restored.state().egresses.egress(&"MX_1".into()).unwrap();

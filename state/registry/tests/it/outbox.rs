@@ -1,36 +1,58 @@
 //! Tests of the outbox.
 
-use alloc::{collections::BTreeSet, format, string::String};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use proto::{
+    egress,
     egress::{
         EgressSpec, Target,
         command::{self as egress_command, Quota, Start, StreamNaming},
     },
-    id::NodeId,
+    error::NodeError,
+    id::{NodeId, RoomName},
+    ingress,
+    level::Level,
     media::{MediaKind, Source},
+    room,
     room::{
         Participant, Publication, RoomSettings,
         command::{Action, ParticipantAction},
     },
     store::{Batch, Memory, space},
+    time::LogTime,
 };
-
-use super::*;
-use crate::{
-    Machine, egress::Egresses, encode, ingress::Ingresses, jobs::Leased as _, rooms::Rooms,
+use state_machine::{
+    Domain, Machine, Tick, Transaction,
+    egress::Egresses,
+    encode,
+    ingress::Ingresses,
+    jobs::{Jobs, Leased as _},
+    outbox::*,
+    rooms::Rooms,
 };
+use state_registry::DOMAINS;
 
 const A: ReceiverId = ReceiverId(1);
 const B: ReceiverId = ReceiverId(u64::MAX);
 
-#[derive(Default)]
 struct Replica {
     machine: Machine,
     rows: Memory,
     now: LogTime,
     level: Level,
     events: Vec<Event>,
+}
+
+impl Default for Replica {
+    fn default() -> Self {
+        Self {
+            machine: Machine::new(DOMAINS),
+            rows: Memory::default(),
+            now: LogTime::default(),
+            level: Level::default(),
+            events: Vec::new(),
+        }
+    }
 }
 
 impl Replica {
@@ -41,7 +63,7 @@ impl Replica {
     }
 
     fn restored(&self) -> Self {
-        let machine = Machine::restore(&self.rows).unwrap();
+        let machine = Machine::restore(DOMAINS, &self.rows).unwrap();
         Self { machine, rows: self.rows.clone(), events: Vec::new(), ..*self }
     }
 
@@ -351,7 +373,8 @@ fn egress_and_ingress_are_stored_without_their_stream_keys() {
 fn an_announcement_needs_no_open_room() {
     let mut replica = Replica::with(&[A]);
     let (mut state, mut batch) = (Arc::clone(replica.machine.state()), Batch::new());
-    let mut tx = Transaction::new(&replica.rows, LogTime(1), Level::JOBS, &mut state, &mut batch);
+    let mut tx =
+        Transaction::new(DOMAINS, &replica.rows, LogTime(1), Level::JOBS, &mut state, &mut batch);
     on_announcement(&mut tx, &"hall".into(), "poll_closed", "poll", "{}");
     drop(tx);
     replica.rows.write(batch);

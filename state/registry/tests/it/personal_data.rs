@@ -3,18 +3,18 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    format, fs,
+    fs,
     path::{Path, PathBuf},
-    string::{String, ToString as _},
-    vec,
-    vec::Vec,
 };
 
-const DECLARATIONS: &str = include_str!("personal_data.txt");
+const DECLARATIONS: &str = include_str!("../../personal_data.txt");
 /// How a source makes a table, or names rows without one.
 const MAKERS: [&str; 4] = ["Table::of::<", "Table::with_tag(", "Makers::with_tag(", "[space::"];
 /// What a domain has that removes a person's rows.
 const ERASERS: [&str; 2] = ["fn erase(", "AccountState::Deleted"];
+
+/// The crates in `state` that have no domain. Chat's tables are read from its keys.
+const WITHOUT_DOMAINS: [&str; 4] = ["chat", "folding", "registry", "rooms"];
 
 /// The top-level module, and the name in it.
 type TableName = (String, String);
@@ -32,30 +32,36 @@ fn declarations() -> BTreeMap<TableName, &'static str> {
     lines.map(declaration).collect()
 }
 
-fn crate_folder() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
+fn state_folder() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
-/// The sources that are no tests, joined for each top-level module.
+/// The sources that are no tests, joined for each top-level module of the crates with domains.
 fn modules() -> BTreeMap<String, String> {
-    let root = crate_folder().join("src");
-    let mut modules = BTreeMap::<String, String>::new();
-    let mut paths: Vec<PathBuf> = vec![root.clone()];
+    let crates = fs::read_dir(state_folder()).unwrap().map(|entry| entry.unwrap().path());
+    let mut modules = BTreeMap::new();
+    for folder in crates.filter(|path| !WITHOUT_DOMAINS.iter().any(|name| path.ends_with(name))) {
+        add_modules(&folder.join("src"), &mut modules);
+    }
+    modules
+}
+
+fn add_modules(root: &Path, modules: &mut BTreeMap<String, String>) {
+    let mut paths: Vec<PathBuf> = vec![root.into()];
 
     while let Some(path) = paths.pop() {
         let stem = path.file_stem().unwrap();
-        if stem == "tests" || stem == "personal_data" {
+        if stem == "tests" {
             continue;
         }
         if path.is_dir() {
             paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
         } else {
-            let top = path.strip_prefix(&root).unwrap().iter().next().unwrap();
+            let top = path.strip_prefix(root).unwrap().iter().next().unwrap();
             let module = top.to_str().unwrap().trim_end_matches(".rs").to_string();
             modules.entry(module).or_default().push_str(&fs::read_to_string(&path).unwrap());
         }
     }
-    modules
 }
 
 /// The constants, fields or functions in which a source makes tables.
@@ -99,7 +105,7 @@ fn tables() -> BTreeSet<TableName> {
     for name in numbered_in(&modules["sms"], "enum Number {") {
         add("sms", name);
     }
-    let keys = fs::read_to_string(crate_folder().join("../chat/src/key.rs")).unwrap();
+    let keys = fs::read_to_string(state_folder().join("chat/src/key.rs")).unwrap();
     for name in numbered_in(&keys, "mod table {") {
         add("chat", name);
     }
@@ -113,9 +119,12 @@ fn every_table_says_whether_it_holds_personal_data() {
     let show = |(module, name): &TableName| format!("{module} {name}");
 
     let undeclared: Vec<String> = tables.difference(&declared).map(show).collect();
-    assert!(undeclared.is_empty(), "add these to erasures/personal_data.txt: {undeclared:?}");
+    assert!(undeclared.is_empty(), "add these to state/registry/personal_data.txt: {undeclared:?}");
     let gone: Vec<String> = declared.difference(&tables).map(show).collect();
-    assert!(gone.is_empty(), "erasures/personal_data.txt has tables that do not exist: {gone:?}");
+    assert!(
+        gone.is_empty(),
+        "state/registry/personal_data.txt has tables that do not exist: {gone:?}"
+    );
 }
 
 #[test]

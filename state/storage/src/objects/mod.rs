@@ -1,8 +1,8 @@
 //! All stored bytes as one kind of object, and the list of those that are lost.
 //!
-//! Chat's files have their rows in [`crate::files`], the library's files and recordings in
-//! [`crate::blobs`]. This module shows both alike, so that one store keeps, counts, checks and
-//! backs up all of them.
+//! Chat's files have their rows in [`state_machine::files`], the library's files and recordings in
+//! [`state_machine::blobs`]. This module shows both alike, so that one store keeps, counts, checks
+//! and backs up all of them.
 //!
 //! An object is lost when no member of the cluster has a sound copy. That is recorded, so that
 //! every node answers alike, and it is undone as soon as a node reports a copy.
@@ -17,6 +17,11 @@ mod tests;
 use alloc::{string::String, vec, vec::Vec};
 
 use proto::{error::NodeError, id::NodeId, level::Level};
+pub use state_machine::losses::{Loss, is_lost, losses};
+use state_machine::{
+    Domain, Growth, Transaction, blobs, files,
+    losses::{LOSSES, TAG, forget},
+};
 
 pub use self::{
     model::{
@@ -24,17 +29,13 @@ pub use self::{
     },
     rows::{Page, is_used, page, record, row_prefixes, trash},
 };
-pub use crate::losses::{Loss, is_lost, losses};
-use crate::{
-    Domain, Transaction, blobs, files, library,
-    losses::{LOSSES, TAG, forget},
-};
 
 /// The domain of losses.
 pub struct Objects;
 
 impl Domain for Objects {
     const TAG: u8 = TAG;
+    const TRACE_NAME: &'static str = "state::objects::Objects";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -51,6 +52,13 @@ impl Domain for Objects {
             Command::Found { object, node } => recover(tx, &object, node),
         }
         Ok(())
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        // Its bytes were accepted before.
+        false
     }
 }
 
@@ -75,15 +83,21 @@ fn lose(tx: &mut Transaction<'_>, id: &ObjectId, listed: &[NodeId], assets: Vec<
 
     let loss = Loss { object: id.as_str().into(), since: tx.at, assets };
     LOSSES.put(tx, id.as_str().as_bytes(), &loss);
-    library::review_losses(tx, &loss.assets);
+    tell_followers(tx, &loss);
     tx.emit::<Objects>(vec![Event::Unlisted]);
 }
 
 fn recover(tx: &mut Transaction<'_>, id: &ObjectId, node: NodeId) {
     let Some(loss) = forget(tx, id.as_str()) else { return };
     set_nodes(tx, id, vec![node]);
-    library::review_losses(tx, &loss.assets);
+    tell_followers(tx, &loss);
     tx.emit::<Objects>(vec![Event::Found]);
+}
+
+fn tell_followers(tx: &mut Transaction<'_>, loss: &Loss) {
+    for domain in tx.domains {
+        (domain.follow_loss)(tx, loss);
+    }
 }
 
 fn set_nodes(tx: &mut Transaction<'_>, id: &ObjectId, nodes: Vec<NodeId>) {

@@ -8,8 +8,7 @@ use core::{fmt, str::FromStr};
 
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
-
-use crate::{
+use state_machine::{
     blobs::{self, Place},
     files::{FileId, Variant},
 };

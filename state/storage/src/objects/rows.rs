@@ -3,12 +3,12 @@
 use alloc::{vec, vec::Vec};
 
 use proto::store::View;
-
-use super::{Collection, LOSSES, Object, ObjectId, Part, Record, is_lost};
-use crate::{
+use state_machine::{
     blobs::{self, Blob, Place},
     files::{self, File, Variant},
 };
+
+use super::{Collection, LOSSES, Object, ObjectId, Part, Record, is_lost};
 
 /// Some objects, in the order of their ids.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

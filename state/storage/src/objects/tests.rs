@@ -3,13 +3,18 @@
 use alloc::{boxed::Box, string::ToString as _};
 use core::time::Duration;
 
-use super::*;
-use crate::{
+use state_library::{
+    library,
+    library::{Action, Change, Library, NewFile, OwnerSearch, Stage},
+};
+use state_machine::{
     blobs::{Blobs, Place},
     files::Variant,
-    library::{Action, Change, Library, NewFile, OwnerSearch, Stage},
-    tests::Replica,
+    testing::Replica,
 };
+use state_registry::DOMAINS;
+
+use super::*;
 
 fn blob(number: u128) -> ObjectId {
     ObjectId::new(Collection::Library, number << 32)
@@ -40,7 +45,7 @@ fn change(replica: &mut Replica, actions: Vec<Action>) {
 
 /// The ready asset `talk`, whose files 1 and 2 are on node 5.
 fn with_asset() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let mut actions = vec![Action::Create(Box::default())];
     for number in [1, 2] {
         store(&mut replica, &blob(number), &[5]);
@@ -105,7 +110,7 @@ fn only_an_id_names_a_file_and_its_form_tells_collection_and_shard() {
 
 #[test]
 fn pages_show_each_object_of_a_collection_once() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let recording = ObjectId::new(Collection::Recordings, 0);
     for id in [&blob(1), &blob(2), &blob(3), &recording] {
         store(&mut replica, id, &[1]);
@@ -166,7 +171,7 @@ fn a_copy_that_was_reported_during_the_search_prevents_the_loss() {
 
 #[test]
 fn the_last_node_is_not_unlisted() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     store(&mut replica, &blob(1), &[1, 2]);
     for node in [1, 2] {
         replica.apply::<Objects>(&Command::Unlist { object: blob(1), node: NodeId(node) }).unwrap();

@@ -27,9 +27,8 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-
-use crate::{
-    Domain, State, Table, Tick, Transaction,
+use state_machine::{
+    Domain, Growth, State, Table, Tick, Transaction,
     rooms::{RoomTransactions, Rooms},
 };
 
@@ -104,6 +103,7 @@ pub struct Links;
 
 impl Domain for Links {
     const TAG: u8 = 24;
+    const TRACE_NAME: &'static str = "state::links::Links";
     type Command = Command;
     /// The link after the command, or as it was last.
     type Output = Link;
@@ -156,6 +156,12 @@ impl Domain for Links {
         let reviews = REVIEWS.list(tick.rows, &[], usize::MAX).into_iter();
         let due = reviews.filter(|(_, at)| *at <= tick.now).take(REVIEWS_MAX);
         due.map(|(id, _)| Command::Review { id }).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -9,9 +9,10 @@ use proto::{
         command::{Action, ParticipantAction},
     },
 };
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
 
 use super::{ABSENCE_MAX, Command, Host, LINKS_OF_ROOM_MAX, Link, Links, of_room};
-use crate::tests::Replica;
 
 fn join(replica: &mut Replica, room: &str, identity: &str, sid: &str) {
     replica.open(room);
@@ -47,7 +48,7 @@ fn links(replica: &Replica, room: &str) -> Vec<Link> {
 
 /// Ada of the hall is linked with Bob of the yard.
 fn linked() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "ada", "ada1");
     join(&mut replica, "yard", "bob", "bob1");
     link(&mut replica, "1", [("hall", "ada"), ("yard", "bob")]).unwrap();
@@ -71,7 +72,7 @@ fn a_link_shows_each_host_in_the_other_room_until_either_room_ends_it() {
 
 #[test]
 fn a_link_that_one_room_refuses_changes_neither() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     join(&mut replica, "hall", "ada", "ada1");
     join(&mut replica, "hall", "bob", "another bob");
     join(&mut replica, "yard", "bob", "bob1");

@@ -23,16 +23,17 @@ use proto::{
     store::View,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{
+    Domain, Growth, State, Table, Tick, Transaction,
+    rooms::{MIX_ROOM_PREFIX, is_mix_room},
+};
 
 use self::steps::Step;
-use crate::{Domain, State, Table, Tick, Transaction};
 
 /// Most inputs of one mix.
 pub const INPUTS_MAX: usize = 16;
 /// A mix ends when none of its inputs has been published for this long.
 pub const IDLE_MAX: Duration = Duration::from_mins(5);
-/// What the names of the mixes' rooms begin with. The rest is random, so that no client guesses it.
-const ROOM_PREFIX: &str = "stoa-mix-";
 /// Mixes removed in one tick at most.
 const ENDS_MAX: usize = 64;
 
@@ -106,6 +107,7 @@ pub struct Mixes;
 
 impl Domain for Mixes {
     const TAG: u8 = 26;
+    const TRACE_NAME: &'static str = "state::mixes::Mixes";
     type Command = Command;
     /// The mix after the command, or as it was last.
     type Output = Mix;
@@ -157,6 +159,12 @@ impl Domain for Mixes {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let end = |(stream, egress)| Command { stream, egress, action: Action::End };
         OVER.list(tick.rows, &[], ENDS_MAX).into_iter().map(end).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 
@@ -217,18 +225,13 @@ pub fn of_stream(rows: &dyn View, stream: &StreamName) -> Option<Mix> {
     MIXES.get(rows, stream.as_str().as_bytes())
 }
 
-/// Whether a room has the name of a mix's.
-pub(crate) fn is_mix_room(room: &RoomName) -> bool {
-    room.as_str().starts_with(ROOM_PREFIX)
-}
-
 /// A stream's name stays reserved for the room of its last egress, so a mix takes over the room
 /// name of the one before.
 fn room_for(state: &State, stream: &StreamName, room_sid: &RoomSid) -> RoomName {
     let earlier = state.egresses.egresses().find(|egress| egress.stream == *stream);
     match earlier.filter(|egress| is_mix_room(&egress.room)) {
         Some(egress) => egress.room.clone(),
-        None => format!("{ROOM_PREFIX}{}", room_sid.as_str().trim_start_matches("RM_")).into(),
+        None => format!("{MIX_ROOM_PREFIX}{}", room_sid.as_str().trim_start_matches("RM_")).into(),
     }
 }
 

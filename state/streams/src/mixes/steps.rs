@@ -8,8 +8,7 @@ use proto::{
     id::{EgressId, IngressId, RoomName},
     ingress, room,
 };
-
-use crate::{
+use state_machine::{
     Domain as _, State, Transaction, egress::Egresses, ingress::Ingresses, rooms::Rooms, snapshot,
 };
 

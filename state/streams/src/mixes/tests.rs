@@ -6,9 +6,10 @@ use proto::{
     egress::{self, command::Quota},
     error::{ErrorCode, NodeError},
 };
+use state_machine::{egress::Egresses, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{Action, Command, IDLE_MAX, Mix, MixInput, Mixes, of_stream};
-use crate::{egress::Egresses, tests::Replica};
 
 fn inputs(streams: &[&str]) -> Vec<MixInput> {
     streams.iter().map(|&stream| MixInput { stream: stream.into(), name: String::new() }).collect()
@@ -38,7 +39,7 @@ fn parts(replica: &Replica) -> (usize, usize, usize) {
 
 #[test]
 fn a_mix_makes_its_parts_and_removes_them() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let mix = start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
     assert_eq!(start(&mut replica, "duel", "1", &["red", "blue"]).unwrap(), mix);
     assert_eq!(parts(&replica), (1, 1, 2));
@@ -51,7 +52,7 @@ fn a_mix_makes_its_parts_and_removes_them() {
 
 #[test]
 fn an_update_touches_only_the_inputs_that_change() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
     let began = replica.at;
     replica.at = began + IDLE_MAX / 2;
@@ -65,7 +66,7 @@ fn an_update_touches_only_the_inputs_that_change() {
 
 #[test]
 fn a_refused_mix_leaves_no_part() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red"]).unwrap();
     start(&mut replica, "show", "2", &["duel"]).unwrap();
     for (stream, from, code) in [
@@ -84,7 +85,7 @@ fn a_refused_mix_leaves_no_part() {
 
 #[test]
 fn a_mix_ends_with_its_egress() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
     let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
     replica.apply::<Egresses>(&stop).unwrap();
@@ -95,7 +96,7 @@ fn a_mix_ends_with_its_egress() {
 
 #[test]
 fn a_mix_without_any_published_input_ends() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
     replica.at = replica.at + IDLE_MAX;
 
@@ -105,7 +106,7 @@ fn a_mix_without_any_published_input_ends() {
 
 #[test]
 fn the_name_of_an_ended_mix_can_be_mixed_again_at_once() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     start(&mut replica, "duel", "1", &["red", "blue"]).unwrap();
     let stop = egress::Command { egress: "1".into(), action: egress::command::Action::Stop };
     replica.apply::<Egresses>(&stop).unwrap();

@@ -4,9 +4,9 @@ use alloc::{format, vec::Vec};
 use core::time::Duration;
 
 use proto::{egress::File, id::EgressId};
+use state_machine::{Transaction, egress::edit_files};
 
 use super::{CatalogEntry, FileKind, Part, PartState, Upload};
-use crate::{Transaction, egress::edit_files};
 
 /// Lists a file, in place of a shorter version.
 pub(super) fn list(tx: &mut Transaction<'_>, entry: &CatalogEntry, location_prefix: &str) {

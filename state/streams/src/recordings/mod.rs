@@ -18,6 +18,7 @@ mod uploads;
 use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{egress::File, error::NodeError, level::Level, store::View};
+use state_machine::{Domain, Growth, Tick, Transaction, blobs, egress::finish_export, losses};
 
 pub use self::{
     model::{
@@ -28,7 +29,6 @@ pub use self::{
         check_room, check_room_for_part, expired, get, list, open_parts, part, pending_uploads,
     },
 };
-use crate::{Domain, Tick, Transaction, blobs, egress::finish_export, losses};
 
 /// Most recordings in the catalog, and most screenshots. Further files stay on their nodes.
 pub const FILES_MAX: u64 = 500_000;
@@ -50,6 +50,7 @@ pub struct Recordings;
 
 impl Domain for Recordings {
     const TAG: u8 = 18;
+    const TRACE_NAME: &'static str = "state::recordings::Recordings";
     type Command = Command;
     type Output = Outcome;
     type Reject = NodeError;
@@ -100,6 +101,12 @@ impl Domain for Recordings {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let is_due = !rows::outdated_parts(tick.rows, tick.now, 1).is_empty();
         if is_due { vec![Command::Forget] } else { vec![] }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

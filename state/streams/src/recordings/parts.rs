@@ -4,12 +4,12 @@ use alloc::string::String;
 use core::time::Duration;
 
 use proto::{error::NodeError, id::NodeId};
+use state_machine::Transaction;
 
 use super::{
     CatalogEntry, NewFile, Outcome, Part, PartHeader, PartState, SavedVersion, Upload, delete,
     egress_files, free_name, insert, is_lost, rows,
 };
-use crate::Transaction;
 
 /// How long a part is remembered after its writer delivered it, for a mirror that is late.
 const CLOSED_FOR: Duration = Duration::from_hours(7 * 24);

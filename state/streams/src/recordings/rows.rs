@@ -7,12 +7,12 @@ use proto::{
     store::View,
     time::LogTime,
 };
+use state_machine::{Table, Transaction};
 
 use super::{
     CatalogEntry, FILES_MAX, FileKind, OPEN_PARTS_MAX, Part, PartHeader, PartState, Recordings,
     STREAM_SCREENSHOTS_MAX, Upload,
 };
-use crate::{Table, Transaction};
 
 /// By kind and name, so that time shift does not read past screenshots.
 const FILES: Table<CatalogEntry> = Table::of::<Recordings>(0);

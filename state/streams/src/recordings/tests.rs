@@ -14,16 +14,17 @@ use proto::{
     recorded_file::{RecordedFile, RecordingSource},
     time::LogTime,
 };
+use state_machine::{
+    blobs::{self, Blobs, Place},
+    egress::Egresses,
+    testing::Replica,
+};
+use state_registry::DOMAINS;
+use state_storage::objects::{self, Objects};
 
 use super::{
     CatalogEntry, Command, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, Recordings,
     Upload, expired, get, list, open_parts, part, pending_uploads,
-};
-use crate::{
-    blobs::{self, Blobs, Place},
-    egress::Egresses,
-    objects::{self, Objects},
-    tests::Replica,
 };
 
 const WRITER: NodeId = NodeId(1);
@@ -96,7 +97,7 @@ fn ask_egress(replica: &mut Replica, action: Action) -> Egress {
 
 /// An egress whose first part was open when it moved to node 3, which has ended it since.
 fn after_failover() -> Replica {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
     let start = Start {
         room: "hall".into(),
@@ -130,7 +131,7 @@ fn result(replica: &Replica) -> (Vec<String>, Vec<String>) {
 
 #[test]
 fn a_name_that_is_taken_gets_a_number_and_a_repetition_adds_nothing() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for name in ["show.mp4", "show_1.jpg"] {
         let id = name.len() as u64 * 10;
         let second = name.replace('.', "-2.");
@@ -150,7 +151,7 @@ fn a_name_that_is_taken_gets_a_number_and_a_repetition_adds_nothing() {
 #[test]
 fn a_file_that_is_delivered_again_replaces_its_lost_bytes() {
     for name in ["show.mp4", "show_1.jpg"] {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         add(&mut replica, 1, name, 5, MIRROR);
         let lost = get(&replica.rows, name).unwrap().blob;
         let object = lost.parse().unwrap();
@@ -165,7 +166,7 @@ fn a_file_that_is_delivered_again_replaces_its_lost_bytes() {
 
 #[test]
 fn writer_and_mirror_leave_one_file_in_the_longer_version() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     run(&mut replica, &open(1));
     assert_eq!(add(&mut replica, 1, "to-20.mp4", 20, MIRROR), listed("to-20.mp4"));
     assert_eq!(
@@ -189,7 +190,7 @@ fn writer_and_mirror_leave_one_file_in_the_longer_version() {
 #[test]
 fn a_deleted_part_comes_back_only_with_what_nobody_has_seen() {
     for (seconds, expected) in [(21, vec![]), (90, vec![("show.mp4".into(), 90)])] {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         run(&mut replica, &open(1));
         add(&mut replica, 1, "show.mp4", 20, MIRROR);
         run(&mut replica, &Command::Remove { id: 1, name: "show.mp4".into() });
@@ -200,7 +201,7 @@ fn a_deleted_part_comes_back_only_with_what_nobody_has_seen() {
 
 #[test]
 fn an_upload_deletes_its_object_only_after_a_deletion_and_yields_to_a_longer_version() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let claim = |replica: &mut Replica, name: &str| {
         let file = get(&replica.rows, name).unwrap().version();
         let claim = |node| Command::ClaimUpload { file: file.clone(), node, instead_of: None };
@@ -231,7 +232,7 @@ fn an_upload_deletes_its_object_only_after_a_deletion_and_yields_to_a_longer_ver
 
 #[test]
 fn retention_goes_by_kind_and_age_and_may_spare_what_is_not_uploaded() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     add(&mut replica, 1, "old.mp4", 1, WRITER);
     add(&mut replica, 2, "old_1.jpg", 1, WRITER);
     replica.at = LogTime(9);
@@ -248,7 +249,7 @@ fn retention_goes_by_kind_and_age_and_may_spare_what_is_not_uploaded() {
 
 #[test]
 fn open_parts_are_limited() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for id in 1..=OPEN_PARTS_MAX {
         run(&mut replica, &open(id));
     }

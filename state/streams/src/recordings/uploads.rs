@@ -3,12 +3,12 @@
 use alloc::{format, string::String, vec};
 
 use proto::{id::NodeId, store::View};
+use state_machine::Transaction;
 
 use super::{
     CatalogEntry, Event, FileVersion, Outcome, Recordings, Upload, delete, egress_files, free_name,
     parts, rows,
 };
-use crate::Transaction;
 
 pub(super) fn claim(
     tx: &mut Transaction<'_>,

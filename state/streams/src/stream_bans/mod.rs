@@ -17,11 +17,9 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Tick, Transaction, ingress, key};
 
-use crate::{
-    Domain, Table, Tick, Transaction, ingress, key,
-    stream_sessions::{self, EndReason},
-};
+use crate::stream_sessions::{self, EndReason};
 
 /// Most bans of streams. Bans of viewers have as many again, so that they cannot prevent one.
 pub const BANS_MAX: u32 = 100_000;
@@ -125,6 +123,7 @@ pub struct StreamBans;
 
 impl Domain for StreamBans {
     const TAG: u8 = 23;
+    const TRACE_NAME: &'static str = "state::stream_bans::StreamBans";
     type Command = Command;
     /// The ban that was set or lifted.
     type Output = Option<Ban>;
@@ -166,6 +165,12 @@ impl Domain for StreamBans {
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         let next = EXPIRIES.list(tick.rows, &[], 1);
         next.iter().filter(|(until, _)| *until <= tick.now).map(|_| Command::Expire).collect()
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 
@@ -285,7 +290,7 @@ fn put(tx: &mut Transaction<'_>, mut ban: Ban) -> Result<Ban, NodeError> {
     EXPIRIES.put(tx, &expiry_key(&ban), &(ban.until, ban.target.clone()));
     tx.emit::<StreamBans>(vec![Event::Banned(ban.target.clone())]);
     end_session(tx, &ban.target, EndReason::Banned);
-    ingress::follow_ban(tx, &ban.target);
+    ingress::follow_ban(tx, &|stream, access| ban.target.names(stream, access));
     Ok(ban)
 }
 

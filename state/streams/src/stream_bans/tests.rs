@@ -3,12 +3,13 @@
 use alloc::string::{String, ToString as _};
 
 use proto::{error::ErrorCode, time::LogTime};
+use state_machine::testing::Replica;
+use state_registry::DOMAINS;
 
 use super::{
     COUNTS, Command, StreamBans, Target, VIEWER_BANS_PER_STREAM_MAX, Viewer, covers_recordings,
     find, page, targets,
 };
-use crate::tests::Replica;
 
 fn viewer(stream: &str, label: &str) -> Target {
     Target { stream: stream.into(), viewer: Some(Viewer::Label(label.into())) }
@@ -22,7 +23,7 @@ fn ban(replica: &mut Replica, target: &Target, until: u64) -> Result<(), ErrorCo
 
 #[test]
 fn a_ban_expires_at_its_latest_end_and_leaves_no_rows() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let target = viewer("show", "ada");
     ban(&mut replica, &target, 10).unwrap();
     ban(&mut replica, &target, 20).unwrap();
@@ -40,7 +41,7 @@ fn a_ban_expires_at_its_latest_end_and_leaves_no_rows() {
 
 #[test]
 fn a_page_has_the_bans_of_one_stream_from_a_key_on() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let all = [Target::stream("show".into()), viewer("show", "ada"), viewer("show2", "ada")];
     all.iter().for_each(|target| ban(&mut replica, target, 10).unwrap());
 
@@ -52,7 +53,7 @@ fn a_page_has_the_bans_of_one_stream_from_a_key_on() {
 
 #[test]
 fn the_viewers_of_one_stream_cannot_use_up_the_bans_of_others() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for number in 0..VIEWER_BANS_PER_STREAM_MAX {
         ban(&mut replica, &viewer("show", &number.to_string()), 10).unwrap();
     }
@@ -68,7 +69,7 @@ fn the_viewers_of_one_stream_cannot_use_up_the_bans_of_others() {
 
 #[test]
 fn a_ban_covers_the_recorded_past_until_it_ends_and_not_in_the_next_ban() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let target = Target::stream("show".into());
     let covering = Command::BanStream {
         stream: "show".into(),

@@ -17,13 +17,13 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Tick, Transaction};
 
 pub(crate) use self::reminders::follow_start;
 pub use self::reminders::{
     REMINDER_KEPT_FOR, REMINDERS_MAX, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX,
     REMINDERS_OF_STREAM_MAX, Reminder, SendReminders, TAKEN_MAX,
 };
-use crate::{Domain, Table, Tick, Transaction};
 
 /// Most cards in a cluster.
 pub const CARDS_MAX: u32 = 10_000;
@@ -88,6 +88,7 @@ pub struct StreamCards;
 
 impl Domain for StreamCards {
     const TAG: u8 = 35;
+    const TRACE_NAME: &'static str = "state::stream_cards::StreamCards";
     type Command = Command;
     /// The reminders that [`Command::TakeReminders`] took.
     type Output = Vec<Reminder>;
@@ -115,6 +116,18 @@ impl Domain for StreamCards {
 
     fn due(tick: &Tick<'_>) -> Vec<Command> {
         if reminders::has_expired(tick) { vec![Command::ExpireReminders] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        match self {
+            Self::Put(_) | Self::Remind { .. } => true,
+            Self::Remove(_)
+            | Self::Forget { .. }
+            | Self::TakeReminders(_)
+            | Self::ExpireReminders => false,
+        }
     }
 }
 

@@ -9,14 +9,14 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-
-use super::{StreamCards, require_card};
-use crate::{
+use state_machine::{
     Domain as _, Table, Tick, Transaction,
     jobs::{self, JobKind, Jobs, Policy},
     key,
-    push::{Address, Subscription},
+    web_push::Subscription,
 };
+
+use super::{StreamCards, require_card};
 
 /// Most reminders in a cluster.
 pub const REMINDERS_MAX: u32 = 200_000;
@@ -51,14 +51,6 @@ pub struct Reminder {
     pub subscription: Subscription,
     /// A digest of the client's network, too short to tell which that was.
     pub source: u16,
-}
-
-impl Reminder {
-    /// Its subscription as the address of a push.
-    #[must_use]
-    pub fn into_address(self) -> Address {
-        Address::WebPush(self.subscription)
-    }
 }
 
 /// Anyone who knows an endpoint can disturb its browser.

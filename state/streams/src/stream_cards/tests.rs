@@ -3,18 +3,19 @@
 use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{error::ErrorCode, id::NodeId};
+use state_chat_services::push::Subscription;
+use state_machine::{
+    jobs::{self, Jobs},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     Card, Command, REMINDER_KEPT_FOR, REMINDERS_OF_SOURCE_IN_ALL_MAX, REMINDERS_OF_SOURCE_MAX,
     Reminder, SendReminders, StreamCards, TAKEN_MAX, TITLE_BYTES_MAX, card, page, room_of,
     stream_of,
 };
-use crate::{
-    jobs::{self, Jobs},
-    push::Subscription,
-    stream_sessions::{self, Change, ChangeKind, Feed, ReportId, StreamSessions},
-    tests::Replica,
-};
+use crate::stream_sessions::{self, Change, ChangeKind, Feed, ReportId, StreamSessions};
 
 fn titled(stream: &str, title: &str) -> Command {
     Command::Put(Card {
@@ -43,7 +44,7 @@ fn take(replica: &mut Replica, stream: &str) -> usize {
 
 #[test]
 fn a_card_is_replaced_listed_and_removed_with_its_own_reminders() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for command in [titled("show", "Old"), titled("show", "New"), titled("show2", "Other")] {
         assert_eq!(refusal(&mut replica, &command), None);
     }
@@ -62,7 +63,7 @@ fn a_card_is_replaced_listed_and_removed_with_its_own_reminders() {
 
 #[test]
 fn one_network_cannot_use_up_the_reminders_of_a_stream() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     assert_eq!(refusal(&mut replica, &titled("show", "")), None);
     for browser in 0..REMINDERS_OF_SOURCE_MAX {
         assert_eq!(refusal(&mut replica, &remind("show", browser, 1)), None);
@@ -78,7 +79,7 @@ fn one_network_cannot_use_up_the_reminders_of_a_stream() {
 
 #[test]
 fn a_start_queues_a_job_only_for_a_stream_that_somebody_waits_for() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let endpoint = "https://push.example/1".into();
     for command in [
         titled("show", ""),
@@ -106,7 +107,7 @@ fn a_start_queues_a_job_only_for_a_stream_that_somebody_waits_for() {
 
 #[test]
 fn one_network_cannot_use_up_the_reminders_of_the_cluster() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     for number in 0..REMINDERS_OF_SOURCE_IN_ALL_MAX / REMINDERS_OF_SOURCE_MAX {
         let stream = format!("show{number}");
         assert_eq!(refusal(&mut replica, &titled(&stream, "")), None);
@@ -126,7 +127,7 @@ fn one_network_cannot_use_up_the_reminders_of_the_cluster() {
 
 #[test]
 fn a_reminder_expires_unless_it_is_renewed_or_its_start_is_announced_for_later() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let Command::Put(plain) = titled("announced", "") else { panic!("it writes a card") };
     let announced = Card { starts_at: Some(replica.at + REMINDER_KEPT_FOR), ..plain };
     for command in [titled("old", ""), titled("renewed", ""), Command::Put(announced)] {

@@ -24,6 +24,10 @@ use proto::{
     level::Level,
     time::LogTime,
 };
+use state_machine::{
+    Domain, Growth, Tick, Transaction,
+    outbox::{WebhookKind, mix},
+};
 
 use self::webhooks::announce;
 pub use self::{
@@ -34,11 +38,7 @@ pub use self::{
     rows::{open_sessions, session},
     webhooks::WEBHOOK_FIELD,
 };
-use crate::{
-    Domain, Tick, Transaction,
-    outbox::{WebhookKind, mix},
-    stream_cards,
-};
+use crate::stream_cards;
 
 /// How long a session waits for a publisher: the 7 s that viewers wait, and the 3 s that the next
 /// publisher may need for its first frame.
@@ -59,6 +59,7 @@ pub struct StreamSessions;
 
 impl Domain for StreamSessions {
     const TAG: u8 = 21;
+    const TRACE_NAME: &'static str = "state::stream_sessions::StreamSessions";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -87,6 +88,12 @@ impl Domain for StreamSessions {
             due.push(Command::Expire);
         }
         due
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

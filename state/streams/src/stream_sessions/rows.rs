@@ -8,9 +8,9 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_machine::{Table, Transaction};
 
 use super::{ReportId, Session, StreamSessions};
-use crate::{Table, Transaction};
 
 /// The latest session of each stream, by the stream's name.
 const SESSIONS: Table<Session> = Table::of::<StreamSessions>(0);

@@ -6,16 +6,17 @@ use core::time::Duration;
 use proptest::prelude::*;
 use proto::id::NodeId;
 use serde_json::{Value, json};
+use state_machine::{
+    outbox::{self, Outbox, ReceiverId},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     Change, ChangeKind, Command, EndReason, Feed, KEPT_FOR, RESUME_WITHIN, ReportId, Source,
     StreamSessions, Video, open_sessions, rows, session,
 };
-use crate::{
-    outbox::{self, Outbox, ReceiverId},
-    stream_bans::{self, StreamBans, Target},
-    tests::Replica,
-};
+use crate::stream_bans::{self, StreamBans, Target};
 
 const RECEIVER: ReceiverId = ReceiverId(1);
 const LOST: ChangeKind = ChangeKind::Lost(EndReason::Timeout);
@@ -29,7 +30,7 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
-        let mut replica = Replica::default();
+        let mut replica = Replica::new(DOMAINS);
         let register = outbox::Command::Register { receivers: vec![RECEIVER], seed: 1 };
         replica.apply::<Outbox>(&register).unwrap();
         Self { replica, incarnation: 1, sequence: 0 }

@@ -3,12 +3,12 @@
 use alloc::{format, string::ToString as _};
 
 use serde_json::{Value, json};
-
-use super::{EndReason, Session};
-use crate::{
+use state_machine::{
     Transaction,
     outbox::{self, WebhookKind},
 };
+
+use super::{EndReason, Session};
 
 /// The field of a webhook that holds the session.
 pub const WEBHOOK_FIELD: &str = "session";

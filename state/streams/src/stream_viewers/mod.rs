@@ -11,8 +11,9 @@ use core::ops::Range;
 
 use proto::{error::NodeError, level::Level, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
+use state_machine::{Domain, Growth, Table, Tick, Transaction};
 
-use crate::{Domain, Table, Tick, Transaction, stream_sessions::ReportId};
+use crate::stream_sessions::ReportId;
 
 /// The name under which all streams together are counted.
 pub const ALL_STREAMS: &str = "";
@@ -129,6 +130,7 @@ pub struct StreamViewers;
 
 impl Domain for StreamViewers {
     const TAG: u8 = 22;
+    const TRACE_NAME: &'static str = "state::stream_viewers::StreamViewers";
     type Command = Command;
     type Output = ();
     type Reject = NodeError;
@@ -150,6 +152,12 @@ impl Domain for StreamViewers {
         let is_due = count(tick.rows) > ROWS_MAX
             || HOURS.list(tick.rows, &[], 1).iter().any(|hour| hour.is_outdated(tick.now));
         if is_due { vec![Command::Expire] } else { Vec::new() }
+    }
+}
+
+impl Growth for Command {
+    fn adds_data(&self) -> bool {
+        false
     }
 }
 

@@ -3,11 +3,13 @@
 use alloc::{string::String, vec, vec::Vec};
 
 use proto::{id::NodeId, store::Batch, time::LogTime};
+use state_machine::{table, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{
     COUNT, Command, HOURS_MAX, MINUTE_MS, Minute, ROWS_MAX, StreamViewers, Viewing, count, history,
 };
-use crate::{stream_sessions::ReportId, table, tests::Replica};
+use crate::stream_sessions::ReportId;
 
 fn flv(number: u32, peak_viewers: u32, watched_s: u32) -> Minute {
     let mut minute = Minute { number, peak_viewers, ..Minute::default() };
@@ -27,7 +29,7 @@ fn numbers(replica: &Replica, from_ms: u64, to_ms: u64) -> Vec<u32> {
 
 #[test]
 fn the_reports_of_nodes_add_up_once_and_share_their_peak() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     report(&mut replica, 1, 0, vec![("show".into(), flv(5, 3, 60))]);
     report(&mut replica, 2, 0, vec![("show".into(), flv(5, 2, 120))]);
     report(&mut replica, 2, 0, vec![("show".into(), flv(5, 2, 120))]);
@@ -39,7 +41,7 @@ fn the_reports_of_nodes_add_up_once_and_share_their_peak() {
 
 #[test]
 fn a_history_has_the_minutes_that_overlap_its_time_in_order() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let mut minutes = [61, 59, 60, 58, 62].map(|at| (String::from("show"), flv(at, 1, 1))).to_vec();
     minutes.push(("show2".into(), flv(57, 1, 1)));
     report(&mut replica, 1, 0, minutes);
@@ -50,7 +52,7 @@ fn a_history_has_the_minutes_that_overlap_its_time_in_order() {
 
 #[test]
 fn an_hour_is_kept_for_thirty_days() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     report(&mut replica, 1, 0, vec![("show".into(), flv(59, 1, 1))]);
     let end_ms = (u64::from(HOURS_MAX) + 1) * 60 * MINUTE_MS;
 
@@ -64,7 +66,7 @@ fn an_hour_is_kept_for_thirty_days() {
 
 #[test]
 fn the_oldest_rows_make_room() {
-    let mut replica = Replica::default();
+    let mut replica = Replica::new(DOMAINS);
     let mut nearly_full = Batch::new();
     nearly_full.put(COUNT.prefix().to_vec(), table::encode(&(ROWS_MAX - 1)));
     replica.rows.write(nearly_full);

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use proto::id::NodeId;
-use state_machine::{blobs::Place, objects::Object};
+use state_machine::blobs::Place;
+use state_storage::objects::Object;
 
 use crate::regions::RegionMap;
 

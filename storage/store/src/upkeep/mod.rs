@@ -13,10 +13,8 @@ mod trash;
 use std::{sync::Arc, time::Duration};
 
 use platform_log::{Subscription, Update};
-use state_machine::{
-    Domain, blobs, files,
-    objects::{self, ObjectId, Record},
-};
+use state_machine::{Domain, blobs, files};
+use state_storage::objects::{self, ObjectId, Record};
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};
 use crate::{Store, Volume, census, placement::Repair, regions, stamps};

@@ -9,10 +9,8 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use state_machine::{
-    erasures,
-    objects::{self, Object, ObjectId, Record},
-};
+use state_machine::erasure_table;
+use state_storage::objects::{self, Object, ObjectId, Record};
 use storage_io::disk;
 use tokio::fs;
 
@@ -73,7 +71,7 @@ impl Volume {
     pub async fn erase_deleted(&self) -> io::Result<()> {
         let log = &self.node.log;
         let node = log.node();
-        let owed = log.read(move |rows| erasures::purge_owed_since(rows, node));
+        let owed = log.read(move |rows| erasure_table::purge_owed_since(rows, node));
         let is_owed = owed.await.map_err(io::Error::other)?.is_some();
 
         let shards = (0..=u8::MAX).map(|shard| self.folder.shard(shard));

@@ -3,11 +3,9 @@
 use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId, level::Level};
-use state_machine::{
-    blobs, files,
-    library::OwnerSearch,
-    objects::{self, Collection, Object, ObjectId, Objects, Record},
-};
+use state_library::library::OwnerSearch;
+use state_machine::{blobs, files};
+use state_storage::objects::{self, Collection, Object, ObjectId, Objects, Record};
 
 use crate::{
     Operation, PAGE_ROWS, Volume,

@@ -8,7 +8,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::objects::{self, Collection, Object, ObjectId, Record};
+use state_storage::objects::{self, Collection, Object, ObjectId, Record};
 use tokio::{
     fs,
     sync::Notify,

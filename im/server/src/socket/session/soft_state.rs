@@ -14,7 +14,7 @@ use im_core::{
 };
 use platform_http::Error;
 use proto::im::{id::UserId, live_chat::LiveChatId};
-use state_machine::stream_cards;
+use state_streams::stream_cards;
 use tokio::time::Instant;
 
 use super::{Body, ChatConnection, Guest, ServerBody};

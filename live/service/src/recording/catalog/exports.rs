@@ -27,10 +27,8 @@ use proto::{
     recorded_file::{RecordedFile, RecordingSource, is_name_byte},
     time::LogTime,
 };
-use state_machine::{
-    egress::ExportJob,
-    recordings::{Command, Recordings},
-};
+use state_machine::egress::ExportJob;
+use state_streams::recordings::{Command, Recordings};
 use storage_io::Bucket;
 use storage_store::Redundancy;
 use tokio::{sync::Semaphore, task::spawn_blocking};

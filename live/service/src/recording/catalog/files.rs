@@ -9,9 +9,9 @@ use live_origin::record::{
 };
 use proto::{level::Level, recorded_file::RecordedFile, store::View};
 use rooms_webhooks::WebhookKind;
-use state_machine::{
-    objects,
-    recordings::{self, CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload},
+use state_storage::objects;
+use state_streams::recordings::{
+    self, CatalogEntry, Command, FileKind, NewFile, Outcome, PartHeader, Upload,
 };
 use storage_io::disk;
 use storage_store::Redundancy;

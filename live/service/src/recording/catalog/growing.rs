@@ -12,7 +12,7 @@ use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
 use parking_lot::Mutex;
 use proto::{id::NodeId, level::Level};
-use state_machine::recordings::{self, Command, PartHeader, PartState};
+use state_streams::recordings::{self, Command, PartHeader, PartState};
 use tokio::{
     sync::watch,
     time::{sleep, timeout},

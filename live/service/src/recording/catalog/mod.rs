@@ -1,4 +1,4 @@
-//! The recordings of all nodes: rows of `state_machine::recordings`, and blobs of the replicated
+//! The recordings of all nodes: rows of `state_streams::recordings`, and blobs of the replicated
 //! store.
 //!
 //! Codemap: `files` adding and reading finished files; `growing` the files that this node writes,
@@ -26,10 +26,8 @@ use proto::{
     store::View,
 };
 use rooms_webhooks::Webhooks;
-use state_machine::{
-    objects::Collection,
-    recordings::{self, Command, Outcome},
-};
+use state_storage::objects::Collection;
+use state_streams::recordings::{self, Command, Outcome};
 use storage_peers::Peers;
 use storage_store::{BlobStore, Store};
 use tokio_util::sync::CancellationToken;

@@ -8,7 +8,7 @@ use live_origin::record::{Outline, Pieces, RemoteFile};
 use mesh::{Channel, LinkError, Mesh};
 use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use state_machine::recordings;
+use state_streams::recordings;
 use storage_peers::Exchange;
 
 use super::{ClusterCatalog, io_error};

@@ -13,10 +13,8 @@ use proto::{
     recorded_file::RecordedFile,
 };
 use rooms_webhooks::WebhookKind;
-use state_machine::{
-    egress::Egresses,
-    recordings::{self, Command, Outcome, PartHeader, PartState},
-};
+use state_machine::egress::Egresses;
+use state_streams::recordings::{self, Command, Outcome, PartHeader, PartState};
 use storage_store::RemovalHold;
 use tokio::time::{Instant, sleep};
 

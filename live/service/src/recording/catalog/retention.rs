@@ -4,7 +4,7 @@ use std::{io, time::Duration};
 
 use live_origin::record::FileRetention;
 use proto::time::LogTime;
-use state_machine::recordings::{self, Command, FileKind};
+use state_streams::recordings::{self, Command, FileKind};
 use tokio::time::sleep;
 
 use super::ClusterCatalog;

@@ -11,10 +11,9 @@ use live_origin::record::Recordings;
 use platform_log::Update;
 use proto::recorded_file::RecordedFile;
 use rooms_webhooks::WebhookKind;
-use state_machine::{
-    blobs, objects,
-    recordings::{self, CatalogEntry, Command, Event, FileKind, Outcome, Upload},
-};
+use state_machine::blobs;
+use state_storage::objects;
+use state_streams::recordings::{self, CatalogEntry, Command, Event, FileKind, Outcome, Upload};
 use storage_io::Bucket;
 use tokio::{sync::Notify, time::timeout};
 

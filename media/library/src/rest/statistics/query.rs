@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, ops::RangeInclusive};
 
 use media_model::{FieldError, json};
 use proto::time::LogTime;
-use state_machine::library::{DAYS_MAX, day_of};
+use state_library::library::DAYS_MAX;
+use state_machine::dates::day_of;
 
 use crate::search;
 

@@ -7,7 +7,7 @@ use media_model::unit::{Seconds, Timestamp};
 use proto::{error::NodeError, store::View};
 use schemars::JsonSchema;
 use serde::Serialize;
-use state_machine::{library as rows, library::Plays};
+use state_library::{library as rows, library::Plays};
 
 use super::Query;
 use crate::Library;

@@ -7,7 +7,7 @@ use media_model::{
     step::{Split, Step},
 };
 use proto::{id::NodeId, time::LogTime};
-use state_machine::tasks::QueuedCallback;
+use state_library::tasks::QueuedCallback;
 
 use crate::{
     board::{Board, Report},

@@ -1,7 +1,7 @@
 //! Tests of what a trigger takes for new.
 
 use proto::time::LogTime;
-use state_machine::tasks::Mark;
+use state_library::tasks::Mark;
 
 use crate::rules::{
     names,

@@ -3,19 +3,17 @@
 use alloc::collections::BTreeMap;
 
 use proto::level::Level;
+use state_machine::table::encode;
 
 use super::{
     codes::{RIGHT, WRONG, request},
     *,
 };
-use crate::{
-    sms::{
-        calls::{self, CallLimits, CodeCall, Standby},
-        catalog::{Catalog, Edit, Spec, Usage},
-        codes::{CodeRequest, Proof},
-        limits::Window,
-    },
-    table::encode,
+use crate::sms::{
+    calls::{self, CallLimits, CodeCall, Standby},
+    catalog::{Catalog, Edit, Spec, Usage},
+    codes::{CodeRequest, Proof},
+    limits::Window,
 };
 
 /// The first message of a world.

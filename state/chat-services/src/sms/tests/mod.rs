@@ -19,6 +19,13 @@ use proto::{
     store::space,
     time::LogTime,
 };
+use state_machine::{
+    Domain as _,
+    chat::Chat,
+    jobs::{JobId, Jobs, Leased as _},
+    testing::Replica,
+};
+use state_registry::DOMAINS;
 
 use super::{
     Answer, AttemptId, Category, Cause, Charge, Claim, Command, Country, Decision, Delivery,
@@ -28,12 +35,6 @@ use super::{
     messages,
     phones::{Authority, Binding, NewPhone},
     queue::Batch,
-};
-use crate::{
-    Domain as _,
-    chat::Chat,
-    jobs::{JobId, Jobs, Leased as _},
-    tests::Replica,
 };
 
 const DE: Country = Country(*b"DE");
@@ -94,7 +95,7 @@ struct World {
 
 impl World {
     fn new() -> Self {
-        let mut replica = Replica { at: LogTime(1_800_000_000_000), ..Replica::default() };
+        let mut replica = Replica { at: LogTime(1_800_000_000_000), ..Replica::new(DOMAINS) };
         replica.apply::<Jobs>(&Dispatch::create()).unwrap();
         let mut world = Self { replica, epoch: 0 };
         world.take_over();

@@ -1,5 +1,4 @@
 //! Replay of a log that the released program recorded, at each level and across a raise.
-#![cfg(test)]
 
 mod room_rows;
 
@@ -16,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Applied, Domain, Machine, chat::Chat, egress::Egresses, ingress::Ingresses, rooms::Rooms,
 };
+use state_registry::DOMAINS;
 
 /// The number of variants that each enum of commands has at level 0.
 const VARIANTS: [(&str, u8); 12] = [
@@ -55,12 +55,17 @@ fn fnv1a(bytes: &[u8]) -> u32 {
     bytes.iter().fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
 }
 
-#[derive(Default)]
 struct Replica {
     machine: Machine,
     rows: Memory,
     /// The sum of the hashes of all rows.
     hash: u32,
+}
+
+impl Default for Replica {
+    fn default() -> Self {
+        Self { machine: Machine::new(DOMAINS), rows: Memory::default(), hash: 0 }
+    }
 }
 
 impl Replica {
@@ -77,7 +82,7 @@ impl Replica {
     }
 
     fn restore(&mut self) {
-        self.machine = Machine::restore(&self.rows).unwrap();
+        self.machine = Machine::restore(DOMAINS, &self.rows).unwrap();
     }
 }
 

@@ -1,0 +1,56 @@
+//! The list of all domains. Dispatch, followers, due commands and erasure go through it.
+//!
+//! The program hands it to `platform-log`. Every other crate has it only as a dev-dependency, so
+//! that an edit of a domain recompiles no more than the users of that domain's crate.
+//!
+//! `personal_data.txt` says of every table what it holds of a person.
+#![no_std]
+
+use state_machine::{Registration, Registry};
+
+/// Every domain, in the order in which they follow. The order decides what is stored, so a new
+/// domain comes last. The outbox comes first, so that the webhook of a cause precedes those of its
+/// effects.
+pub static DOMAINS: Registry = &[
+    Registration::of::<state_machine::outbox::Outbox>(),
+    Registration::of::<state_machine::rooms::Rooms>(),
+    Registration::of::<state_machine::rooms::RoomTransactions>(),
+    Registration::of::<state_machine::chat::Chat>(),
+    Registration::of::<state_machine::egress::Egresses>(),
+    Registration::of::<state_machine::ingress::Ingresses>(),
+    Registration::of::<state_machine::jobs::Jobs>(),
+    Registration::of::<state_calls::notes::Notes>(),
+    Registration::of::<state_cluster::certificates::Certificates>(),
+    Registration::of::<state_cluster::joins::Joins>(),
+    Registration::of::<state_machine::callbacks::Callbacks>(),
+    Registration::of::<state_chat_services::push::Push>(),
+    Registration::of::<state_machine::files::Files>(),
+    Registration::of::<state_chat_services::sms::Sms>(),
+    Registration::of::<state_machine::blobs::Blobs>(),
+    Registration::of::<state_storage::objects::Objects>(),
+    Registration::of::<state_library::library::Library>(),
+    Registration::of::<state_streams::recordings::Recordings>(),
+    Registration::of::<state_library::tasks::Tasks>(),
+    Registration::of::<state_streams::links::Links>(),
+    Registration::of::<state_streams::mixes::Mixes>(),
+    Registration::of::<state_calls::agents::Agents>(),
+    Registration::of::<state_calls::data_blobs::DataBlobs>(),
+    Registration::of::<state_calls::board::Boards>(),
+    Registration::of::<state_streams::stream_sessions::StreamSessions>(),
+    Registration::of::<state_streams::stream_viewers::StreamViewers>(),
+    Registration::of::<state_streams::stream_bans::StreamBans>(),
+    Registration::of::<state_streams::stream_cards::StreamCards>(),
+    Registration::of::<state_operators::operators::Operators>(),
+    Registration::of::<state_operators::trail::Trail>(),
+    Registration::of::<state_calls::call_history::CallHistory>(),
+    Registration::of::<state_calls::doors::Doors>(),
+    Registration::of::<state_chat_services::chat_invitations::ChatInvitations>(),
+    Registration::of::<state_chat_services::reports::Reports>(),
+    Registration::of::<state_chat_services::gifts::Gifts>(),
+    Registration::of::<state_chat_services::envelopes::Envelopes>(),
+    Registration::of::<state_cluster::backups::Backups>(),
+    Registration::of::<state_calls::shares::ParticipantEgresses>(),
+    Registration::of::<state_calls::shares::ParticipantIngresses>(),
+    Registration::of::<state_chat_services::exports::Exports>(),
+    Registration::of::<state_chat_services::erasures::Erasures>(),
+];

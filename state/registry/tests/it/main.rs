@@ -1,0 +1,8 @@
+//! Tests of the machine with all its domains.
+#![cfg(test)]
+
+mod levels;
+mod machine;
+mod outbox;
+mod personal_data;
+mod registry;
