@@ -120,18 +120,27 @@ impl Graph {
 
     /// The workspace's packages whose code or tests are compiled with this package, by id.
     pub(crate) fn users<'a>(&'a self, id: &'a str) -> BTreeSet<&'a str> {
-        let using = |edges: &'a BTreeMap<String, BTreeSet<String>>, used: &'a str| {
-            let members = self.members.keys().map(String::as_str);
-            members.filter(move |id| edges.get(*id).is_some_and(|deps| deps.contains(used)))
-        };
+        // A package that only its tests use is not passed on to its own users.
+        self.recompiled(id).into_iter().flat_map(|used| self.using(&self.all, used)).collect()
+    }
 
+    /// This package, and those of the workspace that link it, by id.
+    pub(crate) fn recompiled<'a>(&'a self, id: &'a str) -> BTreeSet<&'a str> {
         let mut linked = BTreeSet::from([id]);
         let mut open = vec![id];
         while let Some(used) = open.pop() {
-            open.extend(using(&self.normal, used).filter(|user| linked.insert(user)));
+            open.extend(self.using(&self.normal, used).filter(|user| linked.insert(user)));
         }
-        // A package that only its tests use is not passed on to its own users.
-        linked.into_iter().flat_map(|used| using(&self.all, used)).collect()
+        linked
+    }
+
+    fn using<'a>(
+        &'a self,
+        edges: &'a BTreeMap<String, BTreeSet<String>>,
+        used: &'a str,
+    ) -> impl Iterator<Item = &'a str> {
+        let members = self.members.keys().map(String::as_str);
+        members.filter(move |id| edges.get(*id).is_some_and(|deps| deps.contains(used)))
     }
 
     fn members_with_name(&self, name: &str) -> impl Iterator<Item = &String> {

@@ -42,6 +42,14 @@ pub(crate) const PURE: &[&str] = &[
     "state-chat",
     "state-folding",
     "state-machine",
+    "state-calls",
+    "state-chat-services",
+    "state-cluster",
+    "state-library",
+    "state-operators",
+    "state-storage",
+    "state-streams",
+    "state-registry",
     "storage-formats",
     "cluster-health",
     "rooms-whip",
@@ -69,7 +77,7 @@ pub(crate) const IMPURE: &[&str] = &[
 
 /// Raft knows nothing of what it replicates.
 pub(crate) const RAFT: &[&str] = &["cluster-raft"];
-/// What it replicates.
+/// What it replicates. Every other crate with domains reaches the last of these.
 pub(crate) const STATE: &[&str] = &["state-rooms", "state-chat", "state-machine"];
 
 /// The program's folder. Its package is named after the program, and it alone uses the gateway.

@@ -10,6 +10,7 @@
 //! - [`cycles`]: module cycles across folders
 //! - [`names`]: metrics and standard terms
 //! - [`dead`]: Rust files that no module names
+//! - [`rebuilds`]: how many crates an edit of a domain recompiles
 //! - [`parts`]: tests and crates that `test --changed` would forget
 //! - [`targets`]: the settings of crates that keep builds small
 
@@ -21,6 +22,7 @@ mod layers;
 mod links;
 mod names;
 pub(crate) mod parts;
+mod rebuilds;
 pub(crate) mod targets;
 mod text;
 
@@ -66,6 +68,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(targets::check(&graph, &files));
     broken.extend(parts::check(PARTS, &graph, &files));
     broken.extend(budget::files(&files));
+    broken.extend(rebuilds::over_budget(&graph, rebuilds::FOLDER, rebuilds::BUDGETS));
     broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
     broken.extend(links::dangling(&files));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{
     File, budget, cycles, dead,
     edges::{self, Graph},
-    layers, links, names, parts, stale_page, targets, text,
+    layers, links, names, parts, rebuilds, stale_page, targets, text,
 };
 use crate::parts::Part;
 
@@ -49,6 +49,21 @@ fn an_edge_against_the_order_of_the_folders_is_reported() {
         broken(&[("mystery", &["proto"])]),
         ["mystery is in none of the folders proto, rooms, gateway, node, fuzz"]
     );
+}
+
+#[test]
+fn a_crate_that_recompiles_too_many_or_has_no_budget_is_reported() {
+    let mut graph = graph(&[("gateway", &["rooms-signal"]), ("node", &["gateway"]), ("fuzz", &[])]);
+    // Tests do not count.
+    graph.all.insert("fuzz".into(), ["rooms-signal".into()].into());
+    let broken = |budgets: &[(&str, usize)]| rebuilds::over_budget(&graph, "rooms/", budgets);
+
+    assert!(broken(&[("rooms/signal", 3)]).is_empty());
+    assert_eq!(
+        broken(&[("rooms/signal", 2)]),
+        ["an edit of rooms/signal recompiles 3 crates, and may 2: gateway, node, rooms-signal"]
+    );
+    assert_eq!(broken(&[]), ["rooms/signal needs a budget in xtask/src/tidy/rebuilds.rs"]);
 }
 
 #[test]
