@@ -1,11 +1,11 @@
-//! Links between Markdown pages: each leads somewhere, and each page of the manual is reached from
-//! the README.
+//! Links between Markdown pages: each leads somewhere, and each page of the manual is in the
+//! contents.
 
 use std::collections::BTreeMap;
 
 use super::File;
 
-const FIRST_PAGE: &str = "README.md";
+const CONTENTS: &str = "docs/SUMMARY.md";
 const MANUAL: &str = "docs/";
 
 /// Links to a file or a heading that does not exist.
@@ -29,20 +29,17 @@ pub(crate) fn dangling(files: &[File]) -> Vec<String> {
     broken
 }
 
-/// Pages of the manual that no chain of links reaches. A link to a folder reaches the pages in it.
-pub(crate) fn unreachable(files: &[File]) -> Vec<String> {
-    let mut unreached = pages(files);
-    let mut open: Vec<_> = unreached.remove_entry(FIRST_PAGE).into_iter().collect();
-
-    while let Some((page, text)) = open.pop() {
-        for link in links(text) {
-            let (path, _) = resolve(page, link);
-            open.extend(unreached.extract_if(.., |page, _| is_within(page, &path)));
-        }
+/// Pages of the manual that its contents do not list, so that the book lacks them.
+pub(crate) fn unlisted(files: &[File]) -> Vec<String> {
+    let mut pages = pages(files);
+    let contents = pages.remove(CONTENTS).unwrap_or_default();
+    for link in links(contents) {
+        let (path, _) = resolve(CONTENTS, link);
+        pages.remove(path.as_str());
     }
 
-    let lost = unreached.into_keys().filter(|page| page.starts_with(MANUAL));
-    lost.map(|page| format!("{page} cannot be reached from {FIRST_PAGE}")).collect()
+    let lost = pages.into_keys().filter(|page| page.starts_with(MANUAL));
+    lost.map(|page| format!("{page} is not in {CONTENTS}")).collect()
 }
 
 /// The text of each page, by its path. Those of released versions stay as they were.

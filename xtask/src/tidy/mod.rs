@@ -3,7 +3,7 @@
 //!
 //! - [`layers`]: the order of the folders, and what no pure crate may reach
 //! - [`edges`]: the graph of dependencies, and the accepted licences
-//! - [`links`]: links between pages
+//! - [`links`]: links between pages, and the manual's contents
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
 //! - [`text`]: trailing spaces, long lines, left-over work, sleeps in tests, addresses in lock
 //!   files
@@ -72,7 +72,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(cycles::across_folders(&files));
     broken.extend(text::check(&files));
     broken.extend(links::dangling(&files));
-    broken.extend(links::unreachable(&files));
+    broken.extend(links::unlisted(&files));
     broken.extend(dead::unreachable(&files, &graph.roots));
     broken.extend(names::missing_terms(&files, names::TERMS));
     broken.extend(names::unmatched_metrics(&files, &Metric::all().map(|one| one.name).collect()));

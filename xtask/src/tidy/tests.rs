@@ -86,7 +86,7 @@ fn a_crate_that_the_codemap_lacks_is_reported() {
 }
 
 #[test]
-fn a_link_that_leads_nowhere_and_a_page_without_a_link_are_reported() {
+fn a_link_that_leads_nowhere_and_a_page_outside_the_contents_are_reported() {
     let files = [
         file(
             "README.md",
@@ -94,7 +94,7 @@ fn a_link_that_leads_nowhere_and_a_page_without_a_link_are_reported() {
         ),
         file("docs/a.md", "## From 0.2.0\n```sh\n# Comment\n```\n[b](#comment) [`c`](../c.md)\n"),
         file("docs/more/b.md", "[back](../a.md)\n"),
-        file("docs/lost.md", ""),
+        file("docs/SUMMARY.md", "- [A](a.md)\n"),
     ];
     assert_eq!(
         links::dangling(&files),
@@ -103,7 +103,7 @@ fn a_link_that_leads_nowhere_and_a_page_without_a_link_are_reported() {
             "docs/a.md: the link to ../c.md leads nowhere"
         ]
     );
-    assert_eq!(links::unreachable(&files), ["docs/lost.md cannot be reached from README.md"]);
+    assert_eq!(links::unlisted(&files), ["docs/more/b.md is not in docs/SUMMARY.md"]);
 }
 
 #[test]
